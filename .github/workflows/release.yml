@@ -28,7 +28,7 @@ jobs:
     environment: release
     # See tier.yml.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init --cgroupns=host --volume /tmp --volume /dev:/dev
     steps:
       - uses: actions/checkout@v5

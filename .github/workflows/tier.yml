@@ -16,7 +16,7 @@ jobs:
     runs-on: ${{ inputs.runner }}
     timeout-minutes: ${{ (inputs.tier == 'soak' || inputs.tier == 'long') && 300 || 90 }}
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Tests mount overlays in /tmp, which therefore must not be one, and create loop devices.
       options: --privileged --init --cgroupns=host --volume /tmp --volume /dev:/dev
     steps:
@@ -29,7 +29,7 @@ jobs:
         with: { init-shell: none }
       - uses: actions/setup-node@v5
         if: contains(fromJSON('["web", "lints", "long"]'), inputs.tier)
-        with: { node-version: 20 }
+        with: { node-version: 26 }
       - run: .ci/hosted prepare
       - run: .ci/run "$TIER"
         env:

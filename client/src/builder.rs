@@ -173,7 +173,7 @@ impl ClientBuilder {
         let tls = tls::tls_config(self.ca_pem.as_deref(), self.insecure)?;
         let http = reqwest::Client::builder()
             .default_headers(headers)
-            .use_preconfigured_tls(tls)
+            .tls_backend_preconfigured(tls)
             .connect_timeout(self.connect_timeout.unwrap_or(CONNECT_TIMEOUT))
             .timeout(self.timeout.unwrap_or(REQUEST_TIMEOUT))
             .pool_idle_timeout(IDLE_TIMEOUT)

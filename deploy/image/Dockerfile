@@ -3,7 +3,7 @@
 # The final image contains a single binary and no shell, and runs as user 65532 with a read-only root filesystem. The build
 # steps are scripts so that deploy/tests/test_pods.py can test them without a container engine.
 
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 # Naming libc6 and libgcc-s1 updates them, because their files go into the final image.
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \

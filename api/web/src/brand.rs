@@ -3,7 +3,7 @@
 pub(crate) mod handler;
 mod palette;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_core::configuration::Configuration;
 use tessera_core::settings::branding::accent::Colour;
 use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY};
@@ -33,7 +33,7 @@ impl Brand {
     }
 
     /// Renders the organization's logo, or else Tessera's. The logo is decorative, because a name always follows it.
-    pub(crate) fn logo(&self) -> Markup {
+    pub(crate) fn logo(&self) -> Html {
         html! {
             @if let Some(version) = &self.logo_version {
                 img src={ "/static/logo?v=" (version) } alt="";
@@ -48,7 +48,7 @@ impl Brand {
     }
 
     /// Links to the accent colour's stylesheet, because the Content Security Policy forbids inline styles.
-    pub(crate) fn stylesheet(&self) -> Markup {
+    pub(crate) fn stylesheet(&self) -> Html {
         html! {
             @if let Some(accent) = self.accent {
                 link rel="stylesheet" href={ "/static/accent.css?colour=" (url_encode(&accent.to_string())) "&v=" (STYLES.version) };
@@ -56,7 +56,7 @@ impl Brand {
         }
     }
 
-    pub(crate) fn banner(&self) -> Markup {
+    pub(crate) fn banner(&self) -> Html {
         html! { @if let Some(text) = &self.banner { p.site-banner { (text) } } }
     }
 }

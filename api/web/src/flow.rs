@@ -1,6 +1,6 @@
 //! Where a sign-in leads, which decides the addresses of its pages and the session in which their actions run.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::Value;
 use tessera_api_http::auth::jwt::Claims;
 use tessera_api_http::auth::session::ScopedToken;
@@ -79,7 +79,7 @@ impl Flow {
         }
     }
 
-    pub(crate) fn hidden_fields(&self) -> Markup {
+    pub(crate) fn hidden_fields(&self) -> Html {
         html! {
             @if let Self::Admin { next, password: Some(proof) } = self {
                 (hidden_input("next", next)) (hidden_input("proof", &proof.token))

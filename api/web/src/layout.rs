@@ -1,6 +1,6 @@
 //! Page layouts: the full admin UI, and a minimal one for sign-in and errors.
 
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -110,7 +110,7 @@ pub(crate) struct Health {
 }
 
 impl Health {
-    fn render(self, language: Language) -> Markup {
+    fn render(self, language: Language) -> Html {
         let Self { nodes, failure_tolerance: tolerates, has_warnings, .. } = self;
         let text = match (nodes, tolerates) {
             (1, Some(_)) => language.say("1 node", "1 Knoten").to_owned(),
@@ -144,7 +144,7 @@ impl Health {
 pub(crate) struct Notice<'a> {
     pub(crate) tone: Tone,
     pub(crate) text: &'a str,
-    pub(crate) undo: Option<Markup>,
+    pub(crate) undo: Option<Html>,
 }
 
 #[derive(Clone, Debug)]
@@ -173,7 +173,7 @@ pub(crate) fn document(
     title: &str,
     site: &str,
     class: &str,
-    body: &Markup,
+    body: &Html,
 ) -> String {
     let page = html! {
         (DOCTYPE)
@@ -196,12 +196,12 @@ pub(crate) fn document(
     page.into_string()
 }
 
-fn skip_link(language: Language) -> Markup {
+fn skip_link(language: Language) -> Html {
     html! { a.skip href="#main" { (language.say("Skip to content", "Zum Inhalt")) } }
 }
 
 impl AdminLayout<'_> {
-    pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
+    pub(crate) fn page(&self, title: &str, content: &Html) -> String {
         let language = self.language;
         let main = html! {
             main.sheet.(self.section.map_or("", |section| section.entry().class)) #main tabindex="-1" {
@@ -221,7 +221,7 @@ impl AdminLayout<'_> {
     }
 
     /// Renders the list of keyboard shortcuts, which is opened by pressing `?`.
-    fn shortcuts(&self) -> Markup {
+    fn shortcuts(&self) -> Html {
         let language = self.language;
         let global_keys = [
             ("/", language.say("search", "suchen")),
@@ -254,7 +254,7 @@ impl AdminLayout<'_> {
         }
     }
 
-    fn notice(&self) -> Markup {
+    fn notice(&self) -> Html {
         html! {
             div.notice #notice role="status" {
                 @if let Some(notice) = &self.notice {
@@ -267,7 +267,7 @@ impl AdminLayout<'_> {
         }
     }
 
-    fn sidebar(&self) -> Markup {
+    fn sidebar(&self) -> Html {
         let language = self.language;
         let links = |sections: &[Section]| {
             html! {
@@ -299,7 +299,7 @@ impl AdminLayout<'_> {
         }
     }
 
-    fn footer(&self) -> Markup {
+    fn footer(&self) -> Html {
         let language = self.language;
         let other = if language == Language::English { Language::German } else { Language::English };
         html! {
@@ -331,7 +331,7 @@ pub(crate) struct MinimalLayout<'a> {
 }
 
 impl MinimalLayout<'_> {
-    pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
+    pub(crate) fn page(&self, title: &str, content: &Html) -> String {
         let body = html! {
             header { a.brand href=(self.home) { (self.brand.logo()) (self.site) } }
             main #main tabindex="-1" { (self.brand.banner()) (content) }
@@ -342,7 +342,7 @@ impl MinimalLayout<'_> {
 }
 
 /// Renders a link to the doctor page if there are serious findings.
-fn findings_link(language: Language, serious_count: usize) -> Markup {
+fn findings_link(language: Language, serious_count: usize) -> Html {
     let text = match serious_count {
         1 => say!(language, "1 serious finding", "1 ernster Befund"),
         _ => say!(language, "{serious_count} serious findings", "{serious_count} ernste Befunde"),

@@ -19,7 +19,7 @@ const TOKEN_DEFAULTS: [&str; 5] = [
 /// Signs in, and returns a function that posts a form and returns the reply's body.
 async fn session(url: &str) -> impl AsyncFn(&str, &[(&str, &str)]) -> String {
     let tls = tessera_client::tls_config(None, false).unwrap();
-    let http = reqwest::Client::builder().use_preconfigured_tls(tls).no_proxy().build().unwrap();
+    let http = reqwest::Client::builder().tls_backend_preconfigured(tls).no_proxy().build().unwrap();
     let login =
         http.post(format!("{url}/admin/login")).form(&[("username", "admin"), ("password", PASSWORD)]);
     let reply = login.send().await.unwrap();

@@ -10,7 +10,7 @@ use tessera_core::secret::SecretText;
 /// Prepares a client that follows no redirects. `tls` also applies to an `https://` proxy.
 pub(crate) fn client_builder(tls: ClientConfig, route: Route) -> ClientBuilder {
     let builder = Client::builder()
-        .use_preconfigured_tls(tls)
+        .tls_backend_preconfigured(tls)
         .redirect(Policy::none())
         .user_agent(concat!("tessera/", env!("CARGO_PKG_VERSION")));
     match route {

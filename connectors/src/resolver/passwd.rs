@@ -289,7 +289,7 @@ impl CheckTimer {
     /// Returns true for exactly one caller once the interval has elapsed.
     fn is_due(&self, now_ms: u64) -> bool {
         let postpone = |due_ms| (now_ms >= due_ms).then(|| now_ms.saturating_add(INTERVAL_MS));
-        self.next_check_ms.fetch_update(Ordering::Relaxed, Ordering::Relaxed, postpone).is_ok()
+        self.next_check_ms.try_update(Ordering::Relaxed, Ordering::Relaxed, postpone).is_ok()
     }
 }
 

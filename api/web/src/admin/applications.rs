@@ -12,7 +12,7 @@ mod test_login;
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::applications::ApplicationStatus;
 use tessera_core::user::ApplicationName;
@@ -36,7 +36,7 @@ pub(crate) fn logins_url(name: &str) -> String {
 }
 
 /// Renders a page that has a single task.
-fn task_page(ctx: &AdminContext, title: &str, content: &Markup) -> Reply {
+fn task_page(ctx: &AdminContext, title: &str, content: &Html) -> Reply {
     let page = html! {
         div.work.person.application.task {
             (breadcrumbs(&[(LIST_URL, Section::Applications.name(ctx.language))], ""))

@@ -1,6 +1,6 @@
 //! Context shared by all admin pages: permissions, navigation and cluster health.
 
-use maud::Markup;
+use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -126,7 +126,7 @@ impl AdminContext {
             .collect()
     }
 
-    pub(crate) fn page(&self, title: &str, content: &Markup, notice: Option<Notice<'_>>) -> Reply {
+    pub(crate) fn page(&self, title: &str, content: &Html, notice: Option<Notice<'_>>) -> Reply {
         let layout = AdminLayout {
             language: self.language,
             brand: &self.brand,
@@ -144,7 +144,7 @@ impl AdminContext {
     }
 
     /// Renders the page with the flash message from the previous form, if any.
-    pub(crate) fn page_with_flash(&self, call: &Call, title: &str, content: &Markup) -> Reply {
+    pub(crate) fn page_with_flash(&self, call: &Call, title: &str, content: &Html) -> Reply {
         match Flash::read(call).and_then(|flash| flash::message(self.language, &self.csrf, &flash)) {
             Some((text, undo)) => {
                 let undo = undo.or_else(|| flash::undo_link(self.language, call));

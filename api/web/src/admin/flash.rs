@@ -3,7 +3,7 @@
 //! cannot show a message or an undo button.
 
 use data_encoding::BASE64URL_NOPAD;
-use maud::Markup;
+use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::{Reply, see_other};
@@ -93,14 +93,14 @@ impl<'a> Flash<'a> {
 }
 
 /// Returns the link that [`Flash::redirect_with_undo`] asks for. It needs no signature, because it only opens a preview.
-pub(crate) fn undo_link(language: Language, call: &Call) -> Option<Markup> {
+pub(crate) fn undo_link(language: Language, call: &Call) -> Option<Html> {
     let address =
         format!("/manage/undo/review?operation={}", url_encode(call.params.non_empty("operation")?));
     Some(button("bare", &address, None, language.say("Undo…", "Rückgängig…")))
 }
 
 /// Returns the message and, for reversible actions, an undo button.
-pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Option<(String, Option<Markup>)> {
+pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Option<(String, Option<Html>)> {
     let Flash { action, subject, count } = *flash;
     let (english, german, opposite) = match action {
         "unlock" => ("unlocked", "entsperrt", ""),

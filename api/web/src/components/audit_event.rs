@@ -1,6 +1,6 @@
 //! Renders audit log entries in readable form.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_ops::audit::labels;
 use tessera_api_ops::audit::recent::Unread;
@@ -23,7 +23,7 @@ pub(crate) struct Event {
 }
 
 impl Event {
-    pub(crate) fn uncertainty_note(&self, language: Language) -> Markup {
+    pub(crate) fn uncertainty_note(&self, language: Language) -> Html {
         html! {
             @if self.is_uncertain {
                 p.soft.small { (language.say("Not matched by user ID; may be someone else’s", "Nicht per Benutzer-ID zugeordnet; betrifft evtl. eine andere Person")) }
@@ -112,7 +112,7 @@ pub(crate) struct RecentEvents {
 }
 
 impl RecentEvents {
-    pub(crate) fn render(&self, language: Language, layout: fn(Language, &[Event]) -> Markup) -> Markup {
+    pub(crate) fn render(&self, language: Language, layout: fn(Language, &[Event]) -> Html) -> Html {
         html! {
             @match &self.events {
                 Ok(events) if events.is_empty() => { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } }
@@ -123,7 +123,7 @@ impl RecentEvents {
     }
 }
 
-pub(crate) fn unread_note(language: Language, unread: &Unread) -> Markup {
+pub(crate) fn unread_note(language: Language, unread: &Unread) -> Html {
     html! {
         @match unread {
             Unread::Denied => { p.soft { (language.say("You may not see these logins.", "Sie dürfen diese Anmeldungen nicht sehen.")) } }
@@ -132,7 +132,7 @@ pub(crate) fn unread_note(language: Language, unread: &Unread) -> Markup {
     }
 }
 
-pub(crate) fn list(language: Language, events: &[Event]) -> Markup {
+pub(crate) fn list(language: Language, events: &[Event]) -> Html {
     html! {
         ol.events {
             @for event in events {
@@ -146,7 +146,7 @@ pub(crate) fn list(language: Language, events: &[Event]) -> Markup {
     }
 }
 
-pub(crate) fn table(language: Language, events: &[Event]) -> Markup {
+pub(crate) fn table(language: Language, events: &[Event]) -> Html {
     html! {
         table.table {
             thead {

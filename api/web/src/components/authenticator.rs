@@ -1,6 +1,6 @@
 //! Advice on authenticator apps, shared by the portal and the admin UI.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::algo::HashAlgorithm;
@@ -34,9 +34,9 @@ pub(crate) fn suitable_apps(language: Language, url: &str) -> &'static str {
 }
 
 /// Renders the settings that a user has to enter along with the key.
-pub(crate) fn manual_settings(language: Language, url: &str) -> Markup {
+pub(crate) fn manual_settings(language: Language, url: &str) -> Html {
     let Some(OtpParameters { digits, hash, period }) = OtpParameters::from_uri(url) else {
-        return Markup::default();
+        return Html::default();
     };
     let hash = match hash {
         HashAlgorithm::Sha1 => "SHA-1",

@@ -1,9 +1,9 @@
 //! Breadcrumb navigation.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Renders `(url, label)` links to the parent pages, followed by optional plain text.
-pub(crate) fn breadcrumbs(parents: &[(&str, &str)], current: &str) -> Markup {
+pub(crate) fn breadcrumbs(parents: &[(&str, &str)], current: &str) -> Html {
     html! {
         p.path {
             @for (index, (address, name)) in parents.iter().enumerate() {

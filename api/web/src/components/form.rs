@@ -1,6 +1,6 @@
 //! Forms and form controls.
 
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_core::decision::Refusal;
@@ -16,61 +16,49 @@ pub(crate) struct Form<'a> {
 }
 
 impl Form<'_> {
-    pub(crate) fn wrap(&self, class: &str, content: &Markup) -> Markup {
+    pub(crate) fn wrap(&self, class: &str, content: &Html) -> Html {
         html! {
             form.(class) method="post" action=(self.action) { (hidden_input("csrf_token", self.csrf)) (content) }
         }
     }
 
     /// Renders a form that consists of a single button.
-    pub(crate) fn button(&self, class: &str, name: &str, value: &str, text: &str) -> Markup {
+    pub(crate) fn button(&self, class: &str, name: &str, value: &str, text: &str) -> Html {
         self.wrap("", &html! { button.button.(class) name=(name) value=(value) { (text) } })
     }
 }
 
-pub(crate) fn hidden_input(name: &str, value: &str) -> Markup {
+pub(crate) fn hidden_input(name: &str, value: &str) -> Html {
     html! { input type="hidden" name=(name) value=(value); }
 }
 
 /// Renders a link styled as a button. Use the class `main` for the page's primary action.
-pub(crate) fn button(class: &str, address: &str, icon: Option<Icon>, text: &str) -> Markup {
+pub(crate) fn button(class: &str, address: &str, icon: Option<Icon>, text: &str) -> Html {
     html! { a.button.(class) href=(address) { @if let Some(icon) = icon { (icon) } (text) } }
 }
 
-pub(crate) fn cancel_button(language: Language, address: &str) -> Markup {
+pub(crate) fn cancel_button(language: Language, address: &str) -> Html {
     button("", address, None, language.say("Cancel", "Abbrechen"))
 }
 
 /// Renders a dialog's buttons: one that submits `action`, and one that goes `back`.
-pub(crate) fn dialog_buttons(
-    language: Language,
-    class: &str,
-    action: &str,
-    text: &str,
-    back: &str,
-) -> Markup {
+pub(crate) fn dialog_buttons(language: Language, class: &str, action: &str, text: &str, back: &str) -> Html {
     html! {
         div.buttons { button.button.(class) name="action" value=(action) { (text) } (cancel_button(language, back)) }
     }
 }
 
 /// Renders why a form was rejected, if it was.
-pub(crate) fn alert(problem: Option<&str>) -> Markup {
+pub(crate) fn alert(problem: Option<&str>) -> Html {
     html! { @if let Some(problem) = problem { p.problem role="alert" { (problem) } } }
 }
 
 /// Renders an input with its label, optional help text and validation error.
-pub(crate) fn field(
-    name: &str,
-    label: &str,
-    help: &str,
-    problem: Option<&str>,
-    input: &dyn Render,
-) -> Markup {
+pub(crate) fn field(name: &str, label: &str, help: &str, problem: Option<&str>, input: &dyn ToHtml) -> Html {
     html! {
         div.field {
             label for=(name) { (label) }
-            (input.render())
+            (input)
             @if !help.is_empty() { span.help id={ (name) "-help" } { (help) } }
             @if let Some(problem) = problem { span.problem id={ (name) "-problem" } { (problem) } }
         }
@@ -103,12 +91,12 @@ pub(crate) fn form_problem(failure: Failure) -> Result<String, Failure> {
 }
 
 /// Renders an `<input>` of type `kind`.
-pub(crate) fn text(name: &str, kind: &str, value: &str) -> Markup {
+pub(crate) fn text(name: &str, kind: &str, value: &str) -> Html {
     html! { input.input type=(kind) name=(name) id=(name) value=(value); }
 }
 
 /// Renders a `<select>` from `(value, label)` pairs.
-pub(crate) fn dropdown(name: &str, options: &[(&str, &str)], chosen: &str) -> Markup {
+pub(crate) fn dropdown(name: &str, options: &[(&str, &str)], chosen: &str) -> Html {
     html! {
         select.input name=(name) id=(name) {
             @for (value, text) in options { option value=(value) selected[*value == chosen] { (text) } }
@@ -116,18 +104,18 @@ pub(crate) fn dropdown(name: &str, options: &[(&str, &str)], chosen: &str) -> Ma
     }
 }
 
-pub(crate) fn checkbox(name: &str, value: &str, is_checked: bool, text: &str) -> Markup {
+pub(crate) fn checkbox(name: &str, value: &str, is_checked: bool, text: &str) -> Html {
     html! {
         label.tick { input type="checkbox" name=(name) value=(value) checked[is_checked]; span { (text) } }
     }
 }
 
 /// Renders a text input that browsers neither complete nor correct.
-pub(crate) fn verbatim_input(name: &str, value: &str) -> Markup {
+pub(crate) fn verbatim_input(name: &str, value: &str) -> Html {
     html! { input.input name=(name) id=(name) value=(value) autocomplete="off" autocapitalize="none" spellcheck="false"; }
 }
 
 /// Renders a password input that browsers will not autofill with the administrator's password.
-pub(crate) fn password_input(name: &str) -> Markup {
+pub(crate) fn password_input(name: &str) -> Html {
     html! { input.input type="password" name=(name) id=(name) autocomplete="new-password"; }
 }

@@ -1,6 +1,6 @@
 //! An input that suggests the directory's groups, with their member counts.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
@@ -22,7 +22,7 @@ impl GroupPicker {
     }
 
     /// Renders a text input with the ID `name`.
-    pub(crate) fn input(&self, language: Language, name: &str, value: &str) -> Markup {
+    pub(crate) fn input(&self, language: Language, name: &str, value: &str) -> Html {
         let list = format!("{name}-groups");
         html! {
             input.input type="text" name=(name) id=(name) value=(value) list=(list) autocomplete="off" spellcheck="false";
@@ -31,7 +31,7 @@ impl GroupPicker {
     }
 
     /// Renders a `datalist`, and a hint if it lacks groups. A policy names them as `group:NAME`.
-    pub(crate) fn suggestions(&self, language: Language, id: &str, is_for_policy: bool) -> Markup {
+    pub(crate) fn suggestions(&self, language: Language, id: &str, is_for_policy: bool) -> Html {
         let is_complete =
             |list: &GroupList| list.unavailable_resolvers.is_empty() && list.groups.len() <= SUGGESTIONS_MAX;
         html! {

@@ -1,6 +1,6 @@
 //! Inline SVG icons, drawn on a 20 × 20 grid with a stroke width of 1.5.
 
-use maud::{Markup, PreEscaped, Render, html};
+use maud::{Html, Output, ToHtml, html};
 
 /// A decorative icon, hidden from screen readers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,8 +100,9 @@ impl Icon {
     }
 }
 
-impl Render for Icon {
-    fn render(&self) -> Markup {
-        html! { svg.icon viewBox="0 0 20 20" aria-hidden="true" { (PreEscaped(self.svg_content())) } }
+impl ToHtml for Icon {
+    fn append_html_to(&self, output: &mut Output) {
+        let content = Html::from_already_escaped_const(self.svg_content());
+        output.push(html! { svg.icon viewBox="0 0 20 20" aria-hidden="true" { (content) } });
     }
 }

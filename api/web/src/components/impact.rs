@@ -2,7 +2,7 @@
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_api_http::say;
@@ -16,12 +16,12 @@ const OPEN_NAMES_MAX: usize = 15;
 const NAMES_MAX: usize = 500;
 const REVIEWED_FIELD: &str = "reviewed_impact";
 
-pub(crate) fn render(language: Language, impact: &Impact) -> Markup {
-    with_buttons(language, impact, &Markup::default())
+pub(crate) fn render(language: Language, impact: &Impact) -> Html {
+    with_buttons(language, impact, &Html::default())
 }
 
 /// Renders the impact with buttons that submit the enclosing form as [reviewed](is_unreviewed).
-pub(crate) fn confirmation(language: Language, impact: &Impact, buttons: &Markup) -> Markup {
+pub(crate) fn confirmation(language: Language, impact: &Impact, buttons: &Html) -> Html {
     with_buttons(language, impact, &html! { (hidden_input(REVIEWED_FIELD, &fingerprint(impact))) (buttons) })
 }
 
@@ -40,7 +40,7 @@ fn fingerprint(impact: &Impact) -> String {
     hasher.finish().to_string()
 }
 
-fn with_buttons(language: Language, impact: &Impact, buttons: &Markup) -> Markup {
+fn with_buttons(language: Language, impact: &Impact, buttons: &Html) -> Html {
     let tone = if impact.needs_review() { Tone::Warn } else { Tone::Info };
     let names_max = if impact.hides_names { 0 } else { NAMES_MAX };
     html! {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -49,7 +49,7 @@ impl<T> Loaded<T> {
         }
     }
 
-    pub(crate) fn render(&self, language: Language, content: impl FnOnce(&T) -> Markup) -> Markup {
+    pub(crate) fn render(&self, language: Language, content: impl FnOnce(&T) -> Html) -> Html {
         match self {
             Self::Ready(data) => content(data),
             Self::Pending => html! { p { (pending_link(language)) } },
@@ -62,6 +62,6 @@ impl<T> Loaded<T> {
 
 /// Renders a placeholder for data that is still loading. The page's JavaScript reloads the enclosing section; without
 /// JavaScript, the link reloads the page.
-pub(crate) fn pending_link(language: Language) -> Markup {
+pub(crate) fn pending_link(language: Language) -> Html {
     html! { a.soft data-pending href="?wait=true" { (language.say("Loading…", "Wird geladen…")) } }
 }

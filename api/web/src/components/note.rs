@@ -1,6 +1,6 @@
 //! Callouts that show a status and related actions.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::Icon;
 
@@ -39,20 +39,20 @@ pub(crate) struct Note<'a> {
     pub(crate) tone: Tone,
     pub(crate) title: &'a str,
     pub(crate) text: &'a str,
-    pub(crate) buttons: Option<Markup>,
+    pub(crate) buttons: Option<Html>,
 }
 
 impl Note<'_> {
-    pub(crate) fn inline(&self) -> Markup {
+    pub(crate) fn inline(&self) -> Html {
         self.render_with_class("")
     }
 
     /// Renders the note as the prominent summary at the top of a page.
-    pub(crate) fn banner(&self) -> Markup {
+    pub(crate) fn banner(&self) -> Html {
         self.render_with_class("answer")
     }
 
-    fn render_with_class(&self, class: &str) -> Markup {
+    fn render_with_class(&self, class: &str) -> Html {
         html! {
             div.note.(self.tone.class()).(class) {
                 (self.tone.icon())

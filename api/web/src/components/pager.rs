@@ -1,6 +1,6 @@
 //! Pagination.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_api_http::say;
@@ -17,7 +17,7 @@ pub(crate) struct Pager {
 
 impl Pager {
     /// Renders the row range and the previous and next links. The page number is appended to the given URL.
-    pub(crate) fn links(&self, language: Language, address: &str) -> Markup {
+    pub(crate) fn links(&self, language: Language, address: &str) -> Html {
         let first = self.page.saturating_sub(1).saturating_mul(self.size).saturating_add(1);
         let last = self.page.saturating_mul(self.size).min(self.total);
         let total = language.number(self.total);

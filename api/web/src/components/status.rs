@@ -1,6 +1,6 @@
 //! Status badges, which combine a shape, a colour and a label.
 
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StatusStyle {
@@ -17,7 +17,7 @@ pub(crate) enum StatusStyle {
 }
 
 impl StatusStyle {
-    pub(crate) fn badge(self, text: &dyn Render) -> Markup {
+    pub(crate) fn badge(self, text: &dyn ToHtml) -> Html {
         let class = match self {
             Self::Healthy => "",
             Self::Off => "off",
@@ -25,6 +25,6 @@ impl StatusStyle {
             Self::Warn => "warn",
             Self::Error => "stop",
         };
-        html! { span.state.(class) { (text.render()) } }
+        html! { span.state.(class) { (text) } }
     }
 }

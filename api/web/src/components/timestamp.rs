@@ -1,6 +1,6 @@
 //! Renders timestamps in the reader's time zone.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::time::UnixMillis;
@@ -45,7 +45,7 @@ pub(crate) fn format_month_day(language: Language, month: u8, day: u8) -> String
 }
 
 /// Renders a note that names the time zone in which the page's times are shown.
-pub(crate) fn zone_note(language: Language, zone: &str) -> Markup {
+pub(crate) fn zone_note(language: Language, zone: &str) -> Html {
     html! { span.soft { (language.say("Time zone: ", "Zeitzone: ")) (zone) } }
 }
 
@@ -62,7 +62,7 @@ impl Timestamp {
     }
 
     /// Renders the time if the timestamp is from today, or the date otherwise.
-    pub(crate) fn render_short(&self, language: Language) -> Markup {
+    pub(crate) fn render_short(&self, language: Language) -> Html {
         let text = match self.day {
             RelativeDay::Today => self.time_of_day(),
             RelativeDay::Yesterday => language.say("yesterday", "gestern").to_owned(),
@@ -75,7 +75,7 @@ impl Timestamp {
     }
 
     /// Renders the date and time, omitting the date if it is today.
-    pub(crate) fn render_long(&self, language: Language) -> Markup {
+    pub(crate) fn render_long(&self, language: Language) -> Html {
         let clock = self.time_of_day();
         let text = match self.day {
             RelativeDay::Today => clock,
@@ -91,7 +91,7 @@ impl Timestamp {
     }
 
     /// Renders the date and time, naming the day even if it is today.
-    pub(crate) fn render_with_day(&self, language: Language) -> Markup {
+    pub(crate) fn render_with_day(&self, language: Language) -> Html {
         if self.day != RelativeDay::Today {
             return self.render_long(language);
         }
@@ -100,7 +100,7 @@ impl Timestamp {
     }
 
     /// Renders the timestamp for use in a sentence: `today 17:05`, `yesterday` or the date.
-    pub(crate) fn render_inline(&self, language: Language) -> Markup {
+    pub(crate) fn render_inline(&self, language: Language) -> Html {
         if self.day != RelativeDay::Today {
             return self.render_short(language);
         }
@@ -108,7 +108,7 @@ impl Timestamp {
         self.element(&say!(language, "today {clock}", "heute {clock}"))
     }
 
-    fn element(&self, text: &str) -> Markup {
+    fn element(&self, text: &str) -> Html {
         html! { time datetime=(self.exact) title=(self.exact) { (text) } }
     }
 }
@@ -127,10 +127,11 @@ mod tests {
             (RelativeDay::ThisYear { month: 12, day: 3 }, ">3 Dec<", ">3 Dec 17:05<"),
             (RelativeDay::Other { year: 2024, month: 5, day: 31 }, ">31 May 2024<", ">31 May 2024 17:05<"),
         ] {
-            assert!(timestamp(day).render_short(Language::English).0.contains(short), "{short}");
-            assert!(timestamp(day).render_long(Language::English).0.contains(long), "{long}");
+            assert!(timestamp(day).render_short(Language::English).into_string().contains(short), "{short}");
+            assert!(timestamp(day).render_long(Language::English).into_string().contains(long), "{long}");
         }
-        let german = timestamp(RelativeDay::ThisYear { month: 3, day: 3 }).render_long(Language::German).0;
+        let german =
+            timestamp(RelativeDay::ThisYear { month: 3, day: 3 }).render_long(Language::German).into_string();
         assert!(german.contains(">3. März 17:05<") && german.contains("2026-12-17T16:20:00Z"));
     }
 }

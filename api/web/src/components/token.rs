@@ -1,6 +1,6 @@
 //! Labels for token types and states.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::record::TokenType;
@@ -56,7 +56,7 @@ impl TokenTypeLabel {
         language.say(english, german)
     }
 
-    pub(crate) fn render(self, language: Language) -> Markup {
+    pub(crate) fn render(self, language: Language) -> Html {
         html! { span.kind { (self.icon) (self.name(language)) } }
     }
 }
@@ -110,7 +110,7 @@ impl State {
         language.say(english, german).to_owned()
     }
 
-    pub(crate) fn render(self, language: Language) -> Markup {
+    pub(crate) fn render(self, language: Language) -> Html {
         let style = match self {
             Self::Ready => StatusStyle::Healthy,
             Self::Locked | Self::Corrupt | Self::Expired | Self::Forbidden => StatusStyle::Error,
@@ -123,7 +123,7 @@ impl State {
 }
 
 /// Renders recovery codes, each split in two for readability.
-pub(crate) fn code_list(language: Language, codes: &[String]) -> Markup {
+pub(crate) fn code_list(language: Language, codes: &[String]) -> Html {
     let format_code = |code: &str| {
         let (first, second) = code.split_at_checked(code.len() / 2).unwrap_or((code, ""));
         format!("{first} {second}")
@@ -176,7 +176,7 @@ pub(crate) fn last_token_notice(language: Language) -> &'static str {
 }
 
 /// Renders hidden error messages. The script reveals the one that matches the browser's error.
-pub(crate) fn passkey_errors(language: Language, duplicate: &str, wrong_domain: &str) -> Markup {
+pub(crate) fn passkey_errors(language: Language, duplicate: &str, wrong_domain: &str) -> Html {
     let cancelled_text = language.say(
         "The request timed out or was cancelled. Try again.",
         "Die Anfrage ist abgelaufen oder wurde abgebrochen. Versuchen Sie es noch einmal.",

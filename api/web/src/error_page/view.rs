@@ -1,6 +1,6 @@
 //! Renders error pages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 
 use crate::components::{Note, Tone, button};
@@ -35,7 +35,7 @@ pub(crate) enum ErrorKind {
 }
 
 impl ErrorPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let (title, text) = self.title_and_text(language);
         let note = Note {
             tone: if matches!(self.kind, ErrorKind::Timeout | ErrorKind::Busy) {

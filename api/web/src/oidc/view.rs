@@ -1,6 +1,6 @@
 //! Renders what an application's sign-in says of the application, its dead ends, and the sign-out.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::say;
 use tessera_core::decide::oidc::authorize::SignInPage;
 
@@ -16,7 +16,7 @@ pub(crate) struct SignInView<'a> {
 pub(crate) struct NoMethod<'a> {
     pub(crate) login: &'a str,
     /// The list of methods that the user may set up.
-    pub(crate) offers: Option<Markup>,
+    pub(crate) offers: Option<Html>,
     pub(crate) has_invitation: bool,
     /// Whether the user has a method that they might repair in the portal.
     pub(crate) links_to_portal: bool,
@@ -24,7 +24,7 @@ pub(crate) struct NoMethod<'a> {
 
 impl SignInView<'_> {
     /// Returns the second step's lead, and the links below its form.
-    pub(crate) fn second_factor(&self, login: &str) -> (String, Markup) {
+    pub(crate) fn second_factor(&self, login: &str) -> (String, Html) {
         let (viewer, name) = (self.viewer, &self.sign_in.application.name);
         let links = html! {
             (self.other_account())
@@ -104,12 +104,12 @@ impl SignInView<'_> {
         PortalPage::narrow(&title, &lead, html! { div.block { (button) } ul.else { (self.other_account()) } })
     }
 
-    fn other_account(&self) -> Markup {
+    fn other_account(&self) -> Html {
         html! { li { a href=(self.viewer.flow.url("login")) { (self.viewer.say("Use another account", "Anderes Konto verwenden")) } } }
     }
 }
 
-fn main_link(address: &str, label: &str) -> Markup {
+fn main_link(address: &str, label: &str) -> Html {
     html! { p.block { a.button.main.wide href=(address) { (label) } } }
 }
 

@@ -1,6 +1,6 @@
 //! `/selfservice/link`: the landing page for one-time enrollment links.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
@@ -96,7 +96,7 @@ fn invalid_link_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     PortalPage::narrow(viewer.say("This link is no longer valid", "Dieser Link gilt nicht mehr"), lead, body)
 }
 
-fn ready_view(viewer: Viewer<'_>, next_steps: Markup) -> PortalPage {
+fn ready_view(viewer: Viewer<'_>, next_steps: Html) -> PortalPage {
     let lead = viewer.say("Your sign-in method is ready to use.", "Ihre Anmeldemethode ist einsatzbereit.");
     PortalPage::narrow(viewer.say("You are all set", "Alles ist eingerichtet"), lead, next_steps)
 }

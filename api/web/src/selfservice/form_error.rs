@@ -1,7 +1,7 @@
 //! What a form says when it has to be filled in again.
 
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_core::user::account::AccountRestriction;
 
 use super::layout::Viewer;
@@ -80,7 +80,7 @@ const fn restriction_text(restriction: AccountRestriction) -> (&'static str, &'s
     }
 }
 
-pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Markup {
+pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Html {
     let Some(error) = error else { return html! {} };
     let (english, german) = text(error);
     html! {

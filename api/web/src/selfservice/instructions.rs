@@ -1,6 +1,6 @@
 //! Tells users what to type at each of their applications, and offers recovery codes.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -23,7 +23,7 @@ enum CodePosition {
 
 impl PortalContext {
     /// Renders nothing for a user without applications.
-    pub(super) async fn instructions(&self, call: &Call) -> Result<Markup, Failure> {
+    pub(super) async fn instructions(&self, call: &Call) -> Result<Html, Failure> {
         let configuration = call.shared.node.configuration();
         if configuration.applications.is_empty() {
             return Ok(html! {});
@@ -48,7 +48,7 @@ impl PortalContext {
         })
     }
 
-    pub(super) fn recovery_code_offer(&self) -> Markup {
+    pub(super) fn recovery_code_offer(&self) -> Html {
         let (account, viewer) = (&self.account, self.viewer());
         let has_codes = account.tokens.iter().any(|token| token.token_type == TokenType::Tan);
         let label = (

@@ -1,6 +1,6 @@
 //! The portal's layout and shared building blocks.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_core::decide::selfservice::login_page::LoginPageInfo;
@@ -30,12 +30,12 @@ impl<'a> Viewer<'a> {
         self.language.say(english, german)
     }
 
-    pub(crate) fn form(self, address: &str, action_name: &str, class: &str, content: &Markup) -> Markup {
+    pub(crate) fn form(self, address: &str, action_name: &str, class: &str, content: &Html) -> Html {
         Form { action: address, csrf: self.csrf }
             .wrap(class, &html! { (hidden_input("do", action_name)) (self.flow.hidden_fields()) (content) })
     }
 
-    pub(crate) fn button(self, address: &str, action: &str, class: &str, text: &str) -> Markup {
+    pub(crate) fn button(self, address: &str, action: &str, class: &str, text: &str) -> Html {
         self.form(address, action, "", &html! { button.button.(class) { (text) } })
     }
 
@@ -46,7 +46,7 @@ impl<'a> Viewer<'a> {
         action: Option<&str>,
         icon: Icon,
         (name, hint): (&str, &str),
-    ) -> Markup {
+    ) -> Html {
         let content = html! { (icon) span { b { (name) } " " span.soft { (hint) } } (Icon::Right) };
         html! {
             li {
@@ -65,7 +65,7 @@ impl<'a> Viewer<'a> {
 pub(crate) struct PortalPage {
     pub(crate) title: String,
     pub(crate) intro: String,
-    pub(crate) body: Markup,
+    pub(crate) body: Html,
     pub(crate) layout: Layout,
 }
 
@@ -78,11 +78,11 @@ pub(crate) enum Layout {
 }
 
 impl PortalPage {
-    pub(crate) fn new(layout: Layout, title: &str, lead: &str, body: Markup) -> Self {
+    pub(crate) fn new(layout: Layout, title: &str, lead: &str, body: Html) -> Self {
         Self { title: title.to_owned(), intro: lead.to_owned(), body, layout }
     }
 
-    pub(crate) fn narrow(title: &str, lead: &str, body: Markup) -> Self {
+    pub(crate) fn narrow(title: &str, lead: &str, body: Html) -> Self {
         Self::new(Layout::Narrow, title, lead, body)
     }
 }
@@ -137,7 +137,7 @@ impl PortalLayout<'_> {
         document(viewer.language, &self.brand, &content.title, self.site, "calm in-portal", &body)
     }
 
-    fn footer(&self, viewer: Viewer<'_>) -> Markup {
+    fn footer(&self, viewer: Viewer<'_>) -> Html {
         let other = if viewer.language == Language::English { Language::German } else { Language::English };
         let action =
             if self.navigation == Navigation::Oidc { "/oidc/language" } else { "/selfservice/language" };
@@ -185,7 +185,7 @@ fn flash_message(viewer: Viewer<'_>, completed_action: &str) -> Option<&'static 
     })
 }
 
-pub(crate) fn invitation_note(viewer: Viewer<'_>) -> Markup {
+pub(crate) fn invitation_note(viewer: Viewer<'_>) -> Html {
     let text = viewer.say(
         "You have an open invitation. Open its link to set up your sign-in method, then sign in again. If you cannot find \
          the email, ask your help desk for a new one.",
@@ -195,6 +195,6 @@ pub(crate) fn invitation_note(viewer: Viewer<'_>) -> Markup {
     html! { p.note role="status" { (Icon::Envelope) span { (text) } } }
 }
 
-pub(crate) fn helpdesk(info: &LoginPageInfo) -> Markup {
+pub(crate) fn helpdesk(info: &LoginPageInfo) -> Html {
     html! { @if let Some(contact) = info.helpdesk.as_deref() { p.card.form-card { (contact) } } }
 }

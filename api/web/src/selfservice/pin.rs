@@ -1,6 +1,6 @@
 //! Renders PIN requirements and the form for changing the PIN.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::say;
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
@@ -48,7 +48,7 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
     )
 }
 
-pub(crate) fn pin_input_field(rule: &PinRule, viewer: Viewer<'_>, label: &str, has_focus: bool) -> Markup {
+pub(crate) fn pin_input_field(rule: &PinRule, viewer: Viewer<'_>, label: &str, has_focus: bool) -> Html {
     // No `maxlength`, because it would silently truncate the PIN.
     let input = html! {
         input.input #pin type="password" name="pin" autocomplete="new-password" minlength=(rule.min_length) aria-describedby="pin-help" required autofocus[has_focus];

@@ -1,6 +1,6 @@
 //! Renders the two steps of a sign-in.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 use tessera_api_http::say;
 use tessera_core::decide::login::passkey::PasskeyChallenge;
@@ -87,7 +87,7 @@ impl MfaStep<'_> {
         self.preferred_token.is_some() || self.factor_form.is_some()
     }
 
-    pub(super) fn portal_links(&self, viewer: Viewer<'_>, may_resync: bool) -> Markup {
+    pub(super) fn portal_links(&self, viewer: Viewer<'_>, may_resync: bool) -> Html {
         html! {
             @if may_resync { li { a href="/selfservice/refused" { (viewer.say("My codes don’t work", "Meine Codes werden abgelehnt")) } } }
             li { a href="/selfservice/help" {
@@ -98,7 +98,7 @@ impl MfaStep<'_> {
     }
 
     /// `links` are the list items that follow the other methods.
-    pub(super) fn render(&self, viewer: Viewer<'_>, links: &Markup) -> PortalPage {
+    pub(super) fn render(&self, viewer: Viewer<'_>, links: &Html) -> PortalPage {
         let name = self.name;
         let lead = match self.is_step_up {
             true => viewer

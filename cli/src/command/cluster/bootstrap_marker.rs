@@ -262,7 +262,7 @@ impl KubernetesApi {
         };
         let (ca, namespace) = (read("ca.crt")?, read("namespace")?);
         let http = reqwest::Client::builder()
-            .use_preconfigured_tls(tessera_client::tls_config(Some(ca.as_bytes()), false)?)
+            .tls_backend_preconfigured(tessera_client::tls_config(Some(ca.as_bytes()), false)?)
             .timeout(REQUEST_TIMEOUT)
             .no_proxy()
             .redirect(Policy::none())

@@ -11,10 +11,10 @@ use anyhow::Context as _;
 use axum::Router;
 use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
-use axum::response::Html;
+use axum::response;
 use axum::routing::get;
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER_PERMISSIVE as HEX};
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use reqwest::header::CONTENT_TYPE;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -32,7 +32,7 @@ const PREFERRED_PORT: u16 = 7780;
 const USER: &str = "carla";
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
-type Page = (StatusCode, Html<String>);
+type Page = (StatusCode, response::Html<String>);
 
 struct Intranet {
     issuer: String,
@@ -64,7 +64,7 @@ pub(super) async fn start(issuer: String, totp_seed: &str) -> anyhow::Result<Str
         Err(_) => TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?,
     };
     let url = format!("http://localhost:{}", listener.local_addr()?.port());
-    let http = reqwest::Client::builder().use_preconfigured_tls(tessera_client::tls_config(None, false)?);
+    let http = reqwest::Client::builder().tls_backend_preconfigured(tessera_client::tls_config(None, false)?);
     let intranet = Intranet {
         issuer,
         redirect_uri: format!("{url}/callback"),
@@ -85,7 +85,7 @@ async fn callback(State(intranet): State<Arc<Intranet>>, RawQuery(query): RawQue
     page(intranet.welcome(&query.unwrap_or_default()).await)
 }
 
-fn page(content: anyhow::Result<Markup>) -> Page {
+fn page(content: anyhow::Result<Html>) -> Page {
     let (status, content) = match content {
         Ok(content) => (StatusCode::OK, content),
         Err(error) => (
@@ -105,7 +105,7 @@ fn page(content: anyhow::Result<Markup>) -> Page {
             }
         }
     };
-    (status, Html(document.into_string()))
+    (status, response::Html(document.into_string()))
 }
 
 fn form(pairs: &[(&str, &str)]) -> String {
@@ -121,7 +121,7 @@ impl Intranet {
         BASE64URL_NOPAD.encode(&Sha256::new().chain_update(state).chain_update(self.verifier_key).finalize())
     }
 
-    fn instructions(&self) -> anyhow::Result<Markup> {
+    fn instructions(&self) -> anyhow::Result<Html> {
         let state = BASE64URL_NOPAD.encode(&entropy::bytes::<16>()?);
         let query = form(&[
             ("client_id", CLIENT_ID),
@@ -145,7 +145,7 @@ impl Intranet {
         })
     }
 
-    async fn welcome(&self, query: &str) -> anyhow::Result<Markup> {
+    async fn welcome(&self, query: &str) -> anyhow::Result<Html> {
         let parameters: BTreeMap<_, _> = form_urlencoded::parse(query.as_bytes()).collect();
         let (Some(code), Some(state)) = (parameters.get("code"), parameters.get("state")) else {
             anyhow::bail!("{}", parameters.get("error").map_or("the code is missing", AsRef::as_ref));

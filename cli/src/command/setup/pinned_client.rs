@@ -51,7 +51,7 @@ impl PinnedClient {
         let cluster: uuid::Uuid = cluster.parse().context("invalid cluster ID")?;
         let name = certificates::member_name(&cluster.to_string());
         let tls = tls_config(Some(ca_pem.as_bytes()), false)?;
-        let http = builder().use_preconfigured_tls(tls).resolve(&name, server).build()?;
+        let http = builder().tls_backend_preconfigured(tls).resolve(&name, server).build()?;
         Ok(Self { http, url: format!("https://{name}:{}", server.port()) })
     }
 
@@ -61,7 +61,7 @@ impl PinnedClient {
         server: SocketAddr,
         token: &SetupToken,
     ) -> anyhow::Result<(Self, ClusterInfo)> {
-        let unverified = builder().use_preconfigured_tls(tls_config(None, true)?).build()?;
+        let unverified = builder().tls_backend_preconfigured(tls_config(None, true)?).build()?;
         let claimed: ClusterInfo =
             send(unverified.get(format!("https://{server}{INFO_PATH}"))).await.with_context(|| {
                 format!("failed to get the cluster's CA from {server} (identity not yet verified)")

@@ -212,7 +212,7 @@ async fn logins_that_linotp_rejected_stay_rejected() {
     assert!(!migration.can_log_in("linus", "archiv", "x").await);
     migration.cluster.run_ok(&["app", "add", "remote", "--type=linotp", "--address=203.0.113.7"]);
     let tls = tessera_client::tls_config(None, false).unwrap();
-    let http = reqwest::Client::builder().use_preconfigured_tls(tls).no_proxy().build().unwrap();
+    let http = reqwest::Client::builder().tls_backend_preconfigured(tls).no_proxy().build().unwrap();
     for (client, expected) in [("127.0.0.9", ":-)"), ("203.0.113.7", ":-(")] {
         let url =
             format!("{}/validate/simplecheck?user=notoken&realm=archiv&pass=x", migration.cluster.urls[0]);

@@ -1,6 +1,6 @@
 //! The form fields that select a role, its realms and a holder from a directory.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_api_ops::role_params::holder;
@@ -66,7 +66,7 @@ impl RoleForm {
         })
     }
 
-    pub(super) fn role_fields(&self, language: Language) -> Markup {
+    pub(super) fn role_fields(&self, language: Language) -> Html {
         let realm = |name: &str, label| {
             checkbox("realms[]", name, self.realms.iter().any(|realm| realm == name), label)
         };
@@ -90,7 +90,7 @@ impl RoleForm {
         }
     }
 
-    pub(super) fn directory_fields(&self, language: Language) -> Markup {
+    pub(super) fn directory_fields(&self, language: Language) -> Html {
         let HolderParams { username, group, resolver, .. } = &self.holder;
         let options: Vec<(&str, &str)> =
             self.available_resolvers.iter().map(|name| (&**name, &**name)).collect();

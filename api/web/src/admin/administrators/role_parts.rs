@@ -1,6 +1,6 @@
 //! Renders the summary of an assigned role, and the button that changes it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::admins::roles::{HolderParams, HolderStatus, RoleEntry};
@@ -18,7 +18,7 @@ pub(super) fn parameters(holder: &Holder) -> impl Iterator<Item = (&'static str,
     all.into_iter().filter_map(|(name, value)| Some((name, value?)))
 }
 
-pub(super) fn change_role_button(language: Language, holder: &Holder) -> Markup {
+pub(super) fn change_role_button(language: Language, holder: &Holder) -> Html {
     let query: Vec<String> =
         parameters(holder).map(|(name, value)| format!("{name}={}", url_encode(&value))).collect();
     button(
@@ -29,7 +29,7 @@ pub(super) fn change_role_button(language: Language, holder: &Holder) -> Markup 
     )
 }
 
-pub(super) fn role_summary(language: Language, entry: &RoleEntry) -> Markup {
+pub(super) fn role_summary(language: Language, entry: &RoleEntry) -> Html {
     let realms: Vec<&str> = entry.realms.iter().map(|realm| realm.as_str()).collect();
     html! {
         p {

@@ -1,6 +1,6 @@
 //! Renders assigned roles, and the dialogs that change them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::admins::roles::{HolderStatus, RoleEntry};
@@ -19,7 +19,7 @@ impl AdministratorsPage<'_> {
         self.roles.iter().find(|entry| entry.holder == *holder)
     }
 
-    pub(super) fn new_token_button(&self, language: Language, holder: &Holder) -> Markup {
+    pub(super) fn new_token_button(&self, language: Language, holder: &Holder) -> Html {
         let url = format!("/manage/tokens/new?user={}@{ADMIN_REALM}", url_encode(holder.name()));
         html! {
             @if self.may_write && matches!(holder, Holder::Local(_) | Holder::User { .. }) {
@@ -29,7 +29,7 @@ impl AdministratorsPage<'_> {
     }
 
     /// Lists the roles of directory groups, directory users and API keys.
-    pub(super) fn role_sections(&self, language: Language) -> Markup {
+    pub(super) fn role_sections(&self, language: Language) -> Html {
         let directory: Vec<_> =
             self.roles.iter().filter(|entry| entry.holder.directory().is_some()).collect();
         let keys: Vec<_> =
@@ -56,7 +56,7 @@ impl AdministratorsPage<'_> {
         }
     }
 
-    fn role_list(&self, language: Language, icon: Icon, entries: &[&RoleEntry]) -> Markup {
+    fn role_list(&self, language: Language, icon: Icon, entries: &[&RoleEntry]) -> Html {
         html! {
             ul.card.items.lines {
                 @for entry in entries {
@@ -73,13 +73,13 @@ impl AdministratorsPage<'_> {
         }
     }
 
-    pub(super) fn directory_dialog(&self, language: Language) -> Markup {
+    pub(super) fn directory_dialog(&self, language: Language) -> Html {
         let title =
             language.say("Role for a directory group or user", "Rolle für eine Gruppe oder einen Benutzer");
         self.role_dialog(language, title, &self.form.directory_fields(language), "directory", false)
     }
 
-    pub(super) fn change_role_dialog(&self, language: Language) -> Markup {
+    pub(super) fn change_role_dialog(&self, language: Language) -> Html {
         let holder = self.form.holder.parse().ok();
         let local = self.local_admins.iter().find(|local| holder == Some(Holder::Local(local.login.clone())));
         // Accept only an existing administrator or role holder, so that a crafted link cannot prefill the dialog with
@@ -105,10 +105,10 @@ impl AdministratorsPage<'_> {
         &self,
         language: Language,
         title: &str,
-        fields: &Markup,
+        fields: &Html,
         action: &str,
         has_role: bool,
-    ) -> Markup {
+    ) -> Html {
         let content = html! {
             h2 { (title) }
             (alert(self.problem))

@@ -1,6 +1,6 @@
 //! Renders local administrators and those that come from resolvers.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::admins::own_permissions::AdminView;
@@ -80,7 +80,7 @@ pub(crate) struct AdministratorsPage<'a> {
 }
 
 impl AdministratorsPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         if !self.may_list {
             return html! {
                 div.work.person.settings {
@@ -106,7 +106,7 @@ impl AdministratorsPage<'_> {
         }
     }
 
-    fn local_section(&self, language: Language) -> Markup {
+    fn local_section(&self, language: Language) -> Html {
         html! {
             section {
                 div.head { h2 { (language.say("Local administrators", "Lokale Administratoren")) } }
@@ -122,7 +122,7 @@ impl AdministratorsPage<'_> {
         }
     }
 
-    fn local_row(&self, language: Language, local: &LocalAdmin) -> Markup {
+    fn local_row(&self, language: Language, local: &LocalAdmin) -> Html {
         let holder = Holder::Local(local.login.clone());
         let role = self.role_of(&holder).filter(|entry| entry.role != Role::Custom);
         let ask = |class: &str, ask: &str, text: &str| {
@@ -150,7 +150,7 @@ impl AdministratorsPage<'_> {
         }
     }
 
-    fn resolver_section(&self, language: Language) -> Markup {
+    fn resolver_section(&self, language: Language) -> Html {
         html! {
             section {
                 div.head {
@@ -167,7 +167,7 @@ impl AdministratorsPage<'_> {
         }
     }
 
-    fn render_dialog(&self, language: Language) -> Markup {
+    fn render_dialog(&self, language: Language) -> Html {
         let username = self.username;
         let (title, text, fields, class, action, verb) = match self.dialog {
             Dialog::Closed => return alert(self.problem),
@@ -235,7 +235,7 @@ impl AdministratorsPage<'_> {
 }
 
 impl AdminResolver {
-    fn render(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Html {
         let remaining = self
             .total
             .unwrap_or_default()
@@ -267,7 +267,7 @@ impl AdminResolver {
     }
 }
 
-fn policy_links(language: Language) -> Markup {
+fn policy_links(language: Language) -> Html {
     html! {
         a href="/manage/policies?scope=admin" { (language.say("admin policies", "Admin-Richtlinien")) }
         (language.say(" and ", " und "))
@@ -275,21 +275,21 @@ fn policy_links(language: Language) -> Markup {
     }
 }
 
-fn username_field(language: Language, value: &str) -> Markup {
+fn username_field(language: Language, value: &str) -> Html {
     let input = html! {
         input.input name="username" id="username" value=(value) autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
     };
     field("username", language.say("Username", "Benutzername"), "", None, &input)
 }
 
-fn old_password_field(language: Language) -> Markup {
+fn old_password_field(language: Language) -> Html {
     let input = html! {
         input.input type="password" name="old_password" id="old_password" autocomplete="current-password" autofocus;
     };
     field("old_password", language.say("Current password", "Aktuelles Passwort"), "", None, &input)
 }
 
-fn new_password_field(language: Language, has_focus: bool) -> Markup {
+fn new_password_field(language: Language, has_focus: bool) -> Html {
     let input = html! {
         input.input type="password" name="password" id="password" minlength="8" autocomplete="new-password" autofocus[has_focus];
     };

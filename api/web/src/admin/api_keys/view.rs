@@ -1,6 +1,6 @@
 //! Renders API keys, which applications use instead of a username and password.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -104,7 +104,7 @@ pub(crate) struct ApiKeysPage<'a> {
 }
 
 impl ApiKeysPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let has_dialog = !matches!(self.dialog, Dialog::Closed);
         html! {
             div.work.person.settings {
@@ -138,7 +138,7 @@ impl ApiKeysPage<'_> {
         }
     }
 
-    fn key_row(&self, language: Language, key: &Key) -> Markup {
+    fn key_row(&self, language: Language, key: &Key) -> Html {
         html! {
             li {
                 (Icon::Key)
@@ -162,7 +162,7 @@ impl ApiKeysPage<'_> {
         }
     }
 
-    fn create_dialog(&self, language: Language, draft: &Draft) -> Markup {
+    fn create_dialog(&self, language: Language, draft: &Draft) -> Html {
         let say = |[english, german]: [&'static str; 2]| language.say(english, german);
         let lifetimes = LIFETIMES.map(|(days, text)| (days, say(text)));
         let name = html! {
@@ -189,7 +189,7 @@ impl ApiKeysPage<'_> {
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
 
-    fn revoke_dialog(&self, language: Language, name: &str) -> Markup {
+    fn revoke_dialog(&self, language: Language, name: &str) -> Html {
         let content = html! {
             h2 { (say!(language, "Revoke {name}?", "{name} widerrufen?")) }
             p.soft { (language.say("Applications that use this key lose access immediately. This cannot be undone.",
@@ -204,7 +204,7 @@ impl ApiKeysPage<'_> {
 }
 
 impl Key {
-    fn expiry_badge(&self, language: Language) -> Markup {
+    fn expiry_badge(&self, language: Language) -> Html {
         let Some(expires_at) = &self.expires_at else {
             if matches!(self.expiry, Expiry::Expired) {
                 let text = language.say("Ended by a restore", "Durch Wiederherstellung beendet");
@@ -224,7 +224,7 @@ impl Key {
 }
 
 /// Renders a newly created key. This is the only time that the key is shown.
-pub(crate) fn new_key_page(language: Language, name: &str, key: &str) -> Markup {
+pub(crate) fn new_key_page(language: Language, name: &str, key: &str) -> Html {
     let note = Note {
         tone: Tone::Success,
         title: &say!(language, "API key {name}", "API-Schlüssel {name}"),
@@ -251,7 +251,7 @@ mod tests {
 
     #[test]
     fn shows_new_key_exactly_once() {
-        let page = new_key_page(Language::English, "deploy", "tsk.deploy.secret").0;
+        let page = new_key_page(Language::English, "deploy", "tsk.deploy.secret").into_string();
         assert_eq!(page.matches("tsk.deploy.secret").count(), 1);
     }
 }

@@ -1,6 +1,6 @@
 //! Shows the impact of a change that has no form, and makes the change once it is confirmed.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -52,7 +52,7 @@ impl Confirmation<'_> {
         Ok(task_page(ctx, self.title, &Form { action: self.url, csrf: &ctx.csrf }.wrap("question", &content)))
     }
 
-    fn render(&self, language: Language, params: &Params, previewed: &Result<Impact, Refusal>) -> Markup {
+    fn render(&self, language: Language, params: &Params, previewed: &Result<Impact, Refusal>) -> Html {
         let cancel = button("", self.url, None, language.say("Cancel", "Abbrechen"));
         html! {
             p { (self.consequence) }

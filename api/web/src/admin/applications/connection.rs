@@ -1,6 +1,6 @@
 //! Renders an application's connection, and the settings to enter on its devices.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
@@ -37,7 +37,7 @@ impl Connection<'_> {
         if record.is_radius() { ApplicationKind::Radius } else { record.kind }
     }
 
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let (application, may_write) = (&self.entry.application, self.ctx.has_right(WRITE));
         let (record, page) = (&application.record, url(application.name.as_str()));
         let (keys, addresses) = (&record.connection.keys, self.entry.addresses());
@@ -85,7 +85,7 @@ impl Connection<'_> {
         }
     }
 
-    pub(super) fn device_settings(&self, language: Language, has_key: bool) -> Markup {
+    pub(super) fn device_settings(&self, language: Language, has_key: bool) -> Html {
         let (kind, urls) = (self.kind(), node_urls(self.call));
         let is_tls = self.entry.radius_clients.first().and_then(RadiusClientEntry::certificate).is_some();
         html! {
@@ -123,7 +123,7 @@ pub(super) fn secret_page(
     kind: ApplicationKind,
     name: &str,
     secret: &SecretText,
-    settings: &Markup,
+    settings: &Html,
     next_url: &str,
 ) -> Reply {
     let language = ctx.language;
@@ -147,7 +147,7 @@ pub(super) fn secret_page(
 }
 
 /// Ports are not replicated, so only this node's are known.
-pub(super) fn radius_settings(call: &Call, language: Language, is_tls: bool) -> Markup {
+pub(super) fn radius_settings(call: &Call, language: Language, is_tls: bool) -> Html {
     let (node, radius, urls) = (call.shared.node.name(), &call.shared.node.config().radius, node_urls(call));
     let (listener, transport, option) = match is_tls {
         true => (radius.tls.as_ref().map(|(address, _)| *address), "TLS", "radius.tls_listen"),

@@ -1,6 +1,6 @@
 //! Describes applications in words.
 
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::applications::warning_text;
@@ -28,11 +28,7 @@ pub(super) const fn kind_label(language: Language, kind: ApplicationKind) -> &'s
 }
 
 /// Renders the sentence that says who logs in, and with what.
-pub(super) fn rules(
-    language: Language,
-    record: &ApplicationV1,
-    status: Option<&ApplicationStatus>,
-) -> Markup {
+pub(super) fn rules(language: Language, record: &ApplicationV1, status: Option<&ApplicationStatus>) -> Html {
     let record = with_current_names(record, status.map_or(&[], |status| &status.warnings));
     let say = |english, german| language.say(english, german);
     if record.is_linotp() {
@@ -82,7 +78,7 @@ fn method_phrase(language: Language, method: TokenType) -> &'static str {
         .map_or_else(|| type_label(language, method), |(_, phrase)| phrase)
 }
 
-fn alternatives(language: Language, names: impl ExactSizeIterator<Item: Render>) -> Markup {
+fn alternatives(language: Language, names: impl ExactSizeIterator<Item: ToHtml>) -> Html {
     let count = names.len();
     html! {
         @for (index, name) in names.enumerate() {
@@ -110,7 +106,7 @@ pub(crate) fn enrollment_text(language: Language, counts: &Enrollment) -> String
 }
 
 /// Says what the unenrolled users lack whom an invitation would not reach.
-pub(super) fn enrollment_gaps(language: Language, counts: &Enrollment) -> Markup {
+pub(super) fn enrollment_gaps(language: Language, counts: &Enrollment) -> Html {
     let gaps = [
         (counts.invited, language.say("Already invited", "Bereits eingeladen")),
         (
@@ -129,23 +125,19 @@ pub(super) fn enrollment_gaps(language: Language, counts: &Enrollment) -> Markup
 }
 
 /// Renders nothing unless the application needs attention.
-pub(crate) fn badge(
-    language: Language,
-    record: &ApplicationV1,
-    status: Option<&ApplicationStatus>,
-) -> Markup {
+pub(crate) fn badge(language: Language, record: &ApplicationV1, status: Option<&ApplicationStatus>) -> Html {
     match status.map_or(0, |status| status.warnings.len()) {
         _ if !record.enabled => StatusStyle::Off.badge(&language.say("Disabled", "Deaktiviert")),
-        0 => Markup::default(),
+        0 => Html::default(),
         1 => StatusStyle::Warn.badge(&language.say("1 warning", "1 Warnung")),
         count => StatusStyle::Warn.badge(&say!(language, "{count} warnings", "{count} Warnungen")),
     }
 }
 
-pub(super) fn warning(text: &str) -> Markup {
+pub(super) fn warning(text: &str) -> Html {
     html! { div.note.warn { (Icon::Warning) p { (text) } } }
 }
 
-pub(super) fn warnings(language: Language, all: &[ApplicationWarning]) -> Markup {
+pub(super) fn warnings(language: Language, all: &[ApplicationWarning]) -> Html {
     html! { @for one in all { (warning(&warning_text(one, language))) } }
 }

@@ -1,6 +1,6 @@
 //! The parts of the pages and the form that only OpenID Connect applications have.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_core::decide::system::applications::ApplicationEntry;
@@ -35,7 +35,7 @@ const fn refresh_state(language: Language, is_on: bool) -> &'static str {
 }
 
 /// Renders rows of a description list.
-pub(super) fn facts(language: Language, client: &OidcClientV1) -> Markup {
+pub(super) fn facts(language: Language, client: &OidcClientV1) -> Html {
     html! {
         @for uri in &client.redirect_uris { dt { (language.say("Redirect URI", "Redirect-URI")) } dd.code { (uri) } }
         @for uri in &client.logout_uris { dt { (language.say("Logout URI", "Logout-URI")) } dd.code { (uri) } }
@@ -55,8 +55,8 @@ pub(super) fn facts(language: Language, client: &OidcClientV1) -> Markup {
     }
 }
 
-pub(super) fn client_settings(language: Language, entry: &ApplicationEntry) -> Markup {
-    let Some(client) = entry.application.oidc() else { return Markup::default() };
+pub(super) fn client_settings(language: Language, entry: &ApplicationEntry) -> Html {
+    let Some(client) = entry.application.oidc() else { return Html::default() };
     html! {
         dl.facts {
             @if let Some(issuer) = &entry.issuer {
@@ -90,7 +90,7 @@ pub(super) fn from_form(params: &Params) -> OidcClientV1 {
     }
 }
 
-pub(super) fn fields(language: Language, draft: &OidcClientV1, claimed_groups: &str) -> Markup {
+pub(super) fn fields(language: Language, draft: &OidcClientV1, claimed_groups: &str) -> Html {
     let urls = |name: &str, urls: &[Box<str>]| {
         html! { textarea.input.code id=(name) name=(name) rows="2" spellcheck="false" autocapitalize="none" { (urls.join("\n")) } }
     };

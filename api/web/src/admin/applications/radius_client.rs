@@ -1,6 +1,6 @@
 //! The form of a RADIUS client. Its fields are named after the parameters of `/system/setRadiusClient`.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -76,7 +76,7 @@ async fn save(call: &mut Call, is_new: bool) -> Result<Option<SecretText>, Failu
 }
 
 /// Shows the submitted values, or else the stored ones.
-fn fields(call: &Call, language: Language, client: Option<&RadiusClientEntry>, has_realm: bool) -> Markup {
+fn fields(call: &Call, language: Language, client: Option<&RadiusClientEntry>, has_realm: bool) -> Html {
     let say = |english, german| language.say(english, german);
     let (params, is_submitted) = (&call.params, call.params.has("action"));
     let text = |name: &str, stored: Option<&str>, label: &str, help: &str| {

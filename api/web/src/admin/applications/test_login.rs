@@ -1,6 +1,6 @@
 //! Runs a real login at an application.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -73,7 +73,7 @@ pub(super) async fn page(
     Ok(task_page(ctx, &title, &Form { action: &url(name), csrf: &ctx.csrf }.wrap("question", &content)))
 }
 
-fn result_note(language: Language, result: &RadiusTestResult) -> Markup {
+fn result_note(language: Language, result: &RadiusTestResult) -> Html {
     let (tone, title) = match result.reply {
         "Access-Accept" => (Tone::Success, language.say("Accepted", "Erfolgreich")),
         "Access-Challenge" => (Tone::Info, language.say("Second step required", "Zweiter Schritt nötig")),

@@ -1,6 +1,6 @@
 //! Renders the audit log filter that is applied when following a link from the dashboard.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_ops::audit::labels::reason_label;
 use tessera_api_ops::audit::login_filter::LoginFilter;
@@ -14,7 +14,7 @@ pub(super) fn render(
     language: Language,
     filter: &LoginFilter,
     localize: impl Fn(UnixMillis) -> Timestamp,
-) -> Markup {
+) -> Html {
     let outcome = match filter.outcome {
         LoginOutcome::Accepted => language.say("Accepted logins", "Erfolgreiche Anmeldungen"),
         LoginOutcome::Rejected(None) => language.say("Rejected logins", "Abgelehnte Anmeldungen"),

@@ -1,6 +1,6 @@
 //! Renders the audit log, newest entry first.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::audit::search_form::{EventFilter, Search, TimeFilter};
@@ -55,7 +55,7 @@ impl Row {
     }
 
     /// Renders the local time of day. Seconds are taken from the UTC time, as they are the same in every time zone.
-    fn time_of_day(&self) -> Markup {
+    fn time_of_day(&self) -> Html {
         let Timestamp { exact, hour, minute, .. } = &self.timestamp;
         let seconds = exact.get(17..19).unwrap_or("00");
         html! { time datetime=(exact) title=(exact) { (format!("{hour:02}:{minute:02}")) span.soft { ":" (seconds) } } }
@@ -66,7 +66,7 @@ impl Row {
 pub(crate) struct AuditPage<'a> {
     pub(crate) search: &'a Search,
     /// Describes the filter that a link from the dashboard has set.
-    pub(crate) login_filter: Option<Markup>,
+    pub(crate) login_filter: Option<Html>,
     /// The browser's time zone, so that the export covers the same days as the page.
     pub(crate) zone: Option<String>,
     pub(crate) rows: &'a [Row],
@@ -84,7 +84,7 @@ impl AuditPage<'_> {
         format!("/manage/audit?{}", self.search.query(show))
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work {
                 div.head { h1 { (language.say("Audit log", "Audit-Log")) } }
@@ -119,7 +119,7 @@ impl AuditPage<'_> {
         }
     }
 
-    fn form(&self, language: Language) -> Markup {
+    fn form(&self, language: Language) -> Html {
         let Search { text, time, from, to, include_reads, application, method, .. } = self.search;
         let time_options = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
         let groups = [
@@ -169,7 +169,7 @@ impl AuditPage<'_> {
         }
     }
 
-    fn chips(&self, language: Language) -> Markup {
+    fn chips(&self, language: Language) -> Html {
         html! {
             nav.chips aria-label=(language.say("Filter", "Filter")) {
                 @for show in EventFilter::ALL {
@@ -181,7 +181,7 @@ impl AuditPage<'_> {
         }
     }
 
-    fn buttons(&self, language: Language) -> Markup {
+    fn buttons(&self, language: Language) -> Html {
         // `/audit/search` includes read-only events by default.
         let reads_param = if self.search.include_reads { "" } else { "looked=false&" };
         let zone = self.zone.as_deref().map(|zone| format!("&zone={}", url_encode(zone))).unwrap_or_default();
@@ -199,7 +199,7 @@ impl AuditPage<'_> {
         }
     }
 
-    fn empty_state(&self, language: Language) -> Markup {
+    fn empty_state(&self, language: Language) -> Html {
         html! {
             div.empty {
                 h2 { (language.say("No matching events", "Keine Treffer")) }
@@ -218,7 +218,7 @@ impl AuditPage<'_> {
 }
 
 /// Renders the column headings. They are hidden from screen readers, which read each entry as one line.
-fn column_heads(language: Language) -> Markup {
+fn column_heads(language: Language) -> Html {
     html! {
         div.columns.soft.small aria-hidden="true" {
             span { (language.say("Time", "Zeit")) }
@@ -230,7 +230,7 @@ fn column_heads(language: Language) -> Markup {
     }
 }
 
-fn day_section(language: Language, rows: &[Row]) -> Markup {
+fn day_section(language: Language, rows: &[Row]) -> Html {
     let Some(timestamp) = rows.first().map(|row| &row.timestamp) else { return html! {} };
     html! {
         section.day {
@@ -254,7 +254,7 @@ fn day_section(language: Language, rows: &[Row]) -> Markup {
 }
 
 /// Renders the summary line of an entry. `repeat_note` describes how often it was repeated.
-fn line(language: Language, row: &Row, repeat_note: Option<&str>) -> Markup {
+fn line(language: Language, row: &Row, repeat_note: Option<&str>) -> Html {
     let label = row.kind.label(language);
     html! {
         summary {
@@ -271,7 +271,7 @@ fn line(language: Language, row: &Row, repeat_note: Option<&str>) -> Markup {
     }
 }
 
-fn single_row(language: Language, row: &Row) -> Markup {
+fn single_row(language: Language, row: &Row) -> Html {
     html! {
         li {
             details {
@@ -283,7 +283,7 @@ fn single_row(language: Language, row: &Row) -> Markup {
 }
 
 /// Renders repeated entries as one expandable line.
-fn collapsed_rows(language: Language, rows: &[Row]) -> Markup {
+fn collapsed_rows(language: Language, rows: &[Row]) -> Html {
     let (Some(newest), Some(oldest)) = (rows.first(), rows.last()) else { return html! {} };
     let (count, span) = (rows.len(), format_duration(language, newest.at.saturating_sub(oldest.at)));
     let repeat_note = say!(language, "{count} times in {span}", "{count}-mal in {span}");
@@ -306,7 +306,7 @@ fn format_duration(language: Language, seconds: u64) -> String {
     }
 }
 
-fn columns(language: Language, row: &Row) -> Markup {
+fn columns(language: Language, row: &Row) -> Html {
     let (stored, date) = (&row.stored, timestamp(row.stored.at));
     // Each tuple is (label, export column name, value).
     let all: [(&str, &str, &str); 12] = [
@@ -384,7 +384,7 @@ mod tests {
             lost_rows: Some(0),
         }
         .render(language)
-        .0
+        .into_string()
     }
 
     #[test]

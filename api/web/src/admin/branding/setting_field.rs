@@ -1,6 +1,6 @@
 //! A form field that edits one setting.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::decide::system::settings::{ChangeSettings, SettingChange};
@@ -41,11 +41,11 @@ impl SettingField {
         })
     }
 
-    pub(super) fn original_input(&self) -> Markup {
+    pub(super) fn original_input(&self) -> Html {
         hidden_input(&format!("was:{}", self.key), &self.original)
     }
 
-    pub(super) fn text_input(&self) -> Markup {
+    pub(super) fn text_input(&self) -> Html {
         html! {
             input.input id=(self.key) name=(self.key) value=(self.value) autocomplete="off"
                 aria-invalid=[self.problem.as_ref().map(|_| "true")];

@@ -1,6 +1,6 @@
 //! Renders the branding form and the list of email templates.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::message::template::Mail;
@@ -29,7 +29,7 @@ pub(super) const fn invalid_colour(language: Language) -> &'static str {
 }
 
 impl BrandingPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person.settings {
                 div.head { h1 { (Tab::Branding.name(language)) } }
@@ -58,7 +58,7 @@ impl BrandingPage<'_> {
         }
     }
 
-    fn form(&self, language: Language) -> Markup {
+    fn form(&self, language: Language) -> Html {
         let [name, accent, banner] = self.fields;
         let line = |setting: &SettingField, label, help| {
             field(&setting.key, label, help, setting.problem.as_deref(), &setting.text_input())
@@ -86,7 +86,7 @@ impl BrandingPage<'_> {
         }
     }
 
-    fn logo_field(&self, language: Language) -> Markup {
+    fn logo_field(&self, language: Language) -> Html {
         let help = say!(
             language,
             "PNG, JPEG, GIF, WebP or SVG, up to {LOGO_KIB_MAX} KiB. Shown on a white background.",

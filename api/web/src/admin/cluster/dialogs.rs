@@ -1,6 +1,6 @@
 //! Confirmation pages for cluster operations.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -17,7 +17,7 @@ pub(crate) struct RemoveNodeForm<'a> {
 }
 
 impl RemoveNodeForm<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let node = self.node;
         let form = html! {
             (hidden_input("node", &node.to_string()))
@@ -83,7 +83,7 @@ impl BackupForm<'_> {
         })
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let secret = |name: &str, first: bool| {
             html! { input.input type="password" name=(name) id=(name) required autofocus[first] autocomplete="new-password"; }
         };

@@ -1,6 +1,6 @@
 //! Renders the cluster page: status, nodes, data integrity and load.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 
 use super::integrity::view::{IntegrityPanel, Load};
@@ -25,7 +25,7 @@ pub(crate) struct ClusterPage<'a> {
 
 impl ClusterPage<'_> {
     /// Renders the page. A script refreshes the elements marked with `data-again`.
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.cluster {
                 div.person #cluster data-again=(PAGE) {
@@ -45,7 +45,7 @@ impl ClusterPage<'_> {
         }
     }
 
-    fn header(&self, language: Language) -> Markup {
+    fn header(&self, language: Language) -> Html {
         html! {
             header.head {
                 h1 { (language.say("Cluster", "Cluster")) }
@@ -59,7 +59,7 @@ impl ClusterPage<'_> {
         }
     }
 
-    fn summary(&self, language: Language) -> Markup {
+    fn summary(&self, language: Language) -> Html {
         let (tone, title, text) = self.quorum.summary(language, self.warnings.is_empty());
         Note { tone, title: &title, text: &text, buttons: None }.banner()
     }

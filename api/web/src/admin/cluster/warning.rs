@@ -1,6 +1,6 @@
 //! Cluster warnings and how to resolve them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
@@ -39,7 +39,7 @@ pub(crate) enum Warning {
 }
 
 impl Warning {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let node_to_replace =
             if let Self::Unreachable { node, may_replace: true } = self { Some(node) } else { None };
         let buttons = node_to_replace.map(|node| {

@@ -1,6 +1,6 @@
 //! Renders the list of changes, a difference, and the preview of a rollback.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::audit::labels::action_label;
@@ -52,7 +52,7 @@ pub(super) fn rollback_title(language: Language, target: RollbackTarget) -> Stri
 }
 
 impl HistoryView<'_> {
-    pub(super) fn list(&self, page: &HistoryPage, filter: &str) -> Markup {
+    pub(super) fn list(&self, page: &HistoryPage, filter: &str) -> Html {
         let language = self.language;
         let label = language.say("Policy, realm or other item", "Richtlinie, Realm oder anderer Eintrag");
         html! {
@@ -76,7 +76,7 @@ impl HistoryView<'_> {
         }
     }
 
-    fn row(&self, change: &ChangeSummary) -> Markup {
+    fn row(&self, change: &ChangeSummary) -> Html {
         let more = change.item_count.saturating_sub(change.first_items.len() as u64);
         html! {
             li {
@@ -90,7 +90,7 @@ impl HistoryView<'_> {
         }
     }
 
-    fn origin(&self, change: &ChangeSummary) -> Markup {
+    fn origin(&self, change: &ChangeSummary) -> Html {
         html! {
             p.soft {
                 (localize(self.zone, self.now, change.at).render_with_day(self.language))
@@ -100,7 +100,7 @@ impl HistoryView<'_> {
         }
     }
 
-    pub(super) fn diff(&self, diff: &ConfigDiff) -> Markup {
+    pub(super) fn diff(&self, diff: &ConfigDiff) -> Html {
         let (language, version) = (self.language, diff.to.to_string());
         let form = Form { action: ROLLBACK_URL, csrf: self.csrf };
         let content = html! {
@@ -129,7 +129,7 @@ impl HistoryView<'_> {
         &self,
         target: RollbackTarget,
         preview: &Result<(Option<Impact>, ChangeReport), String>,
-    ) -> Markup {
+    ) -> Html {
         let language = self.language;
         let content = match preview {
             Ok((found, report)) => html! {
@@ -148,7 +148,7 @@ impl HistoryView<'_> {
         self.subpage(&rollback_title(language, target), &content)
     }
 
-    fn confirmation(&self, target: RollbackTarget, report: &ChangeReport) -> Markup {
+    fn confirmation(&self, target: RollbackTarget, report: &ChangeReport) -> Html {
         let language = self.language;
         let (name, number) = match target {
             RollbackTarget::Version(version) => ("version", version),
@@ -168,12 +168,12 @@ impl HistoryView<'_> {
         Form { action: ROLLBACK_URL, csrf: self.csrf }.wrap("question", &content)
     }
 
-    fn subpage(&self, title: &str, content: &Markup) -> Markup {
+    fn subpage(&self, title: &str, content: &Html) -> Html {
         let parents = [Tab::Settings, Tab::History].map(|tab| (tab.url(), tab.name(self.language)));
         html! { div.work.person.settings { (breadcrumbs(&parents, "")) div.head { h1 { (title) } } (content) } }
     }
 
-    fn items(&self, items: &[ItemDiff]) -> Markup {
+    fn items(&self, items: &[ItemDiff]) -> Html {
         let language = self.language;
         let operation = |item: &ItemDiff| match item.operation {
             Operation::Added => language.say("added", "hinzugefügt"),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_core::configuration::application::Application;
 
@@ -19,7 +19,7 @@ pub(super) struct Applications {
 }
 
 impl Applications {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let content = self.statuses.render(language, |statuses| html! {
             ul.application-tiles {
                 @for application in &self.applications {

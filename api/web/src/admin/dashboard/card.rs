@@ -1,23 +1,23 @@
 //! Building blocks of the dashboard.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 
-pub(super) fn empty_note(text: &str) -> Markup {
+pub(super) fn empty_note(text: &str) -> Html {
     html! { p.soft { (text) } }
 }
 
-pub(super) fn card(id: &str, title: &str, content: &Markup) -> Markup {
+pub(super) fn card(id: &str, title: &str, content: &Html) -> Html {
     html! { section.card id=(id) { h2 { (title) } (content) } }
 }
 
 /// Renders a link, or plain text if the administrator may not open the target.
-pub(super) fn optional_link(url: Option<&str>, text: &str) -> Markup {
+pub(super) fn optional_link(url: Option<&str>, text: &str) -> Html {
     html! { @if let Some(url) = url { a href=(url) { (text) } } @else { span { (text) } } }
 }
 
 /// Renders the content of a card that shows one key figure.
-pub(super) fn key_figure(url: Option<&str>, figure: &str, caption: &str) -> Markup {
+pub(super) fn key_figure(url: Option<&str>, figure: &str, caption: &str) -> Html {
     html! { p.figure { (optional_link(url, figure)) } p.soft.small { (caption) } }
 }
 
@@ -37,7 +37,7 @@ pub(super) fn percent(language: Language, part: u64, whole: u64) -> String {
 }
 
 /// Renders a decorative bar that is filled to `part / whole`.
-pub(super) fn share_bar(part: u64, whole: u64) -> Markup {
+pub(super) fn share_bar(part: u64, whole: u64) -> Html {
     html! { svg.share aria-hidden="true" { rect width=(svg_percent(part, whole)) height="100%" rx="3" {} } }
 }
 
@@ -48,7 +48,7 @@ pub(super) fn ranking_item(
     url: Option<&str>,
     count: u64,
     total: u64,
-) -> Markup {
+) -> Html {
     let content = html! { span { (label) } " " b { (language.number(count)) } };
     html! {
         li {

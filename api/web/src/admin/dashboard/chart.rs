@@ -1,6 +1,6 @@
 //! Draws logins as stacked bars. Coordinates are percentages, so the chart stretches while its text keeps its size.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::login_stats::LoginCounts;
@@ -23,7 +23,7 @@ fn axis_step(highest: u64) -> u64 {
     needed.div_ceil(magnitude) * magnitude
 }
 
-pub(super) fn render(language: Language, bars: &[(&str, LoginCounts)]) -> Markup {
+pub(super) fn render(language: Language, bars: &[(&str, LoginCounts)]) -> Html {
     let step = axis_step(bars.iter().map(|(_, counts)| counts.accepted + counts.rejected).max().unwrap_or(0));
     let height =
         |count: u64| if count == 0 { 0 } else { (count * HEIGHT / (step * STEPS)).max(BAR_HEIGHT_MIN) };
@@ -78,7 +78,8 @@ mod tests {
 
     #[test]
     fn rejected_logins_are_stacked_on_accepted_ones() {
-        let svg = render(Language::English, &[("09:00", LoginCounts { accepted: 30, rejected: 10 })]).0;
+        let svg =
+            render(Language::English, &[("09:00", LoginCounts { accepted: 30, rejected: 10 })]).into_string();
         assert!(
             svg.contains(r#"y="25.00%" height="75.00%""#) && svg.contains(r#"y="0.00%" height="25.00%""#)
         );

@@ -1,6 +1,6 @@
 //! Renders the setup checklist.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::setup_checklist::SetupProgress;
@@ -24,7 +24,7 @@ pub(super) struct Checklist<'a> {
 struct Step {
     is_done: bool,
     /// The link or button that starts the step.
-    control: Markup,
+    control: Html,
     hint: &'static str,
 }
 
@@ -36,7 +36,7 @@ impl Step {
 
 impl Checklist<'_> {
     /// Renders nothing once all steps are done.
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let steps = self.steps(language);
         let (done, total) =
             steps.iter().fold((0, 0), |(done, total), step| (done + u64::from(step.is_done), total + 1));

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::rollout::status::StatusCounts;
@@ -16,7 +16,7 @@ use crate::components::loaded::Loaded;
 use crate::components::status::StatusStyle;
 use crate::components::token::type_label;
 
-pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Markup {
+pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Html {
     let realms = coverage.ready().map_or(&[][..], Vec::as_slice);
     let sum = |count: fn(StatusCounts) -> u64| realms.iter().map(|realm| count(realm.counts)).sum::<u64>();
     let figure = |url, figure: &str, caption: &str| {
@@ -42,7 +42,7 @@ const fn incomplete_label(language: Language) -> &'static str {
     language.say("User list incomplete", "Liste unvollständig")
 }
 
-pub(super) fn coverage_card(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Markup {
+pub(super) fn coverage_card(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Html {
     let content = coverage.render(language, |realms| match realms.is_empty() {
         true => empty_note(language.say("No realms yet.", "Noch keine Realms.")),
         false => html! { ul.ranking { @for realm in realms { (realm_item(language, realm)) } } },
@@ -50,7 +50,7 @@ pub(super) fn coverage_card(language: Language, coverage: &Loaded<Vec<RealmCover
     card("coverage", language.say("Enrollment by realm", "Rollout nach Realm"), &content)
 }
 
-fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: &RealmCoverage) -> Markup {
+fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: &RealmCoverage) -> Html {
     let url = format!("/manage/users?realm={}", url_encode(realm.as_str()));
     let statuses = [
         ("enrolled", counts.enrolled, language.say("enrolled", "eingerichtet")),
@@ -76,7 +76,7 @@ fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: 
     }
 }
 
-pub(super) fn token_types_card(language: Language, counts: &BTreeMap<TokenType, u64>) -> Markup {
+pub(super) fn token_types_card(language: Language, counts: &BTreeMap<TokenType, u64>) -> Html {
     let total = counts.values().sum();
     let mut ranking: Vec<_> = counts.iter().collect();
     ranking.sort_by_key(|(_, count)| Reverse(**count));

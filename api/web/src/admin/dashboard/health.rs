@@ -1,6 +1,6 @@
 //! Renders the health of nodes, resolvers and providers, and the doctor's findings.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::Finding;
@@ -35,12 +35,12 @@ pub(super) struct Services {
 }
 
 impl Services {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let has_external = !self.resolvers.is_empty() || !self.providers.is_empty();
         if self.cluster.is_none() && !has_external {
             return html! {};
         }
-        let item = |icon: Icon, name: &str, url: &str, state: Markup| html! { li.entry { a.kind href=(url) { (icon) (name) } (state) } };
+        let item = |icon: Icon, name: &str, url: &str, state: Html| html! { li.entry { a.kind href=(url) { (icon) (name) } (state) } };
         let badge = |style: StatusStyle, english, german| style.badge(&language.say(english, german));
         let resolver_state = |is_reachable| match is_reachable {
             Some(true) => badge(StatusStyle::Healthy, "Reachable", "Erreichbar"),
@@ -71,7 +71,7 @@ impl Services {
     }
 }
 
-fn node_state(language: Language, health: Health) -> Markup {
+fn node_state(language: Language, health: Health) -> Html {
     let Health { nodes, reachable_nodes, .. } = health;
     let style = match health.failure_tolerance {
         None => StatusStyle::Error,
@@ -86,7 +86,7 @@ fn node_state(language: Language, health: Health) -> Markup {
     ))
 }
 
-pub(super) fn findings_card(language: Language, findings: &Loaded<Vec<Finding>>) -> Markup {
+pub(super) fn findings_card(language: Language, findings: &Loaded<Vec<Finding>>) -> Html {
     let content = findings.render(language, |findings| {
         if findings.is_empty() {
             return empty_note(language.say("No weaknesses found.", "Keine Schwachstellen gefunden."));

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::audit::labels::reason_label;
@@ -46,7 +46,7 @@ impl Logins {
         ))
     }
 
-    pub(super) fn key_figures(&self, language: Language) -> Markup {
+    pub(super) fn key_figures(&self, language: Language) -> Html {
         let (time, period) = (self.time(), self.period.label(language));
         let figure = |outcome, count, caption: String| {
             key_figure(self.audit_url(outcome, &time).as_deref(), &language.number(count), &caption)
@@ -69,7 +69,7 @@ impl Logins {
         }
     }
 
-    pub(super) fn chart_card(&self, language: Language) -> Markup {
+    pub(super) fn chart_card(&self, language: Language) -> Html {
         html! {
             section.card #logins {
                 div.entry {
@@ -87,7 +87,7 @@ impl Logins {
         }
     }
 
-    fn chart_and_table(&self, language: Language, stats: &LoginStats) -> Markup {
+    fn chart_and_table(&self, language: Language, stats: &LoginStats) -> Html {
         if stats.counts(&self.time()) == LoginCounts::default() {
             return empty_note(
                 language.say("No logins in this period.", "Keine Anmeldungen in diesem Zeitraum."),
@@ -127,7 +127,7 @@ impl Logins {
         }
     }
 
-    pub(super) fn reasons_card(&self, language: Language) -> Markup {
+    pub(super) fn reasons_card(&self, language: Language) -> Html {
         let time = self.time();
         let content = self.stats.render(language, |stats| {
             let (reasons, total) = (stats.reasons(&time), stats.counts(&time).rejected);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::system::doctor::Finding;
@@ -31,7 +31,7 @@ pub(super) struct Dashboard<'a> {
 }
 
 impl Dashboard<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         html! {
             div.work.dashboard {
                 div.head {
@@ -60,7 +60,7 @@ impl Dashboard<'_> {
     }
 }
 
-fn search_form(language: Language) -> Markup {
+fn search_form(language: Language) -> Html {
     html! {
         form.search role="search" action=(Section::Tokens.url()) {
             (Icon::Search)

@@ -1,6 +1,6 @@
 //! Renders configuration and cluster findings, each with its fix.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::Finding;
@@ -14,7 +14,7 @@ pub(super) fn page(
     language: Language,
     findings: &[Finding],
     url: impl Fn(&Finding) -> Option<String>,
-) -> Markup {
+) -> Html {
     html! {
         div.work.person.settings {
             div.head { h1 { (Tab::Doctor.name(language)) } }
@@ -27,7 +27,7 @@ pub(super) fn page(
     }
 }
 
-fn summary(language: Language, findings: &[Finding]) -> Markup {
+fn summary(language: Language, findings: &[Finding]) -> Html {
     let (tone, title, text) = if findings.iter().any(Finding::is_serious) {
         let text = language.say(
             "A serious finding means that the second factor can be bypassed, or that logins are about to fail.",
@@ -55,14 +55,14 @@ fn summary(language: Language, findings: &[Finding]) -> Markup {
     Note { tone, title: &title, text, buttons: None }.banner()
 }
 
-pub(crate) fn severity_badge(language: Language, finding: &Finding) -> Markup {
+pub(crate) fn severity_badge(language: Language, finding: &Finding) -> Html {
     match finding.is_serious() {
         true => StatusStyle::Error.badge(&language.say("Serious", "Ernst")),
         false => StatusStyle::Warn.badge(&language.say("Warning", "Warnung")),
     }
 }
 
-fn item(language: Language, finding: &Finding, address: Option<&str>) -> Markup {
+fn item(language: Language, finding: &Finding, address: Option<&str>) -> Html {
     html! {
         li {
             p.about {

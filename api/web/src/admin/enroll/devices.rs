@@ -1,6 +1,6 @@
 //! Enrollment pages for phone pairing, passkeys, recovery codes and enrollment links.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -19,7 +19,7 @@ pub(crate) struct Pairing<'a> {
 }
 
 impl Pairing<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let is_privacyidea = authenticator::is_privacyidea_link(self.url);
         let certificate_hint = language.say(
             "The pairing URL needs a certificate from a public CA. The app does not trust the cluster’s own CA.",
@@ -65,7 +65,7 @@ pub(crate) struct Passkey<'a> {
 }
 
 impl Passkey<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let wrong_domain = say!(
             language,
             "This page is not served from {0}. Open it on that domain, or have the user register in the \
@@ -98,7 +98,7 @@ impl Passkey<'_> {
     }
 }
 
-pub(crate) fn recovery_codes_page(language: Language, serial: &str, codes: &[String], back: &str) -> Markup {
+pub(crate) fn recovery_codes_page(language: Language, serial: &str, codes: &[String], back: &str) -> Html {
     html! {
         div.work.person {
             header.head { h1 { (language.say("Recovery codes", "Notfallcodes")) } }

@@ -1,6 +1,6 @@
 //! `/manage/tokens/new`: enrolls a token and verifies its first code.
 
-use maud::Markup;
+use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
@@ -223,7 +223,7 @@ fn device_page(
     owner: (&str, &str),
     back: &str,
     ctx: &AdminContext,
-) -> Option<Markup> {
+) -> Option<Html> {
     let (serial, language) = (enrolled.serial.as_str(), ctx.language);
     enrolled.detail.iter().find_map(|(name, detail)| match (*name, detail) {
         ("lse_qr_url", EnrollmentDetail::Pairing(_, _, url)) => {
@@ -246,7 +246,7 @@ fn passkey_registration_page(
     owner: (&str, &str),
     problem: Option<&str>,
     ctx: &AdminContext,
-) -> Markup {
+) -> Html {
     let options: serde_json::Value = serde_json::from_str(creation_options).unwrap_or_default();
     let domain = options.pointer("/rp/id").and_then(serde_json::Value::as_str).unwrap_or_default();
     Passkey { serial, creation_options, domain, owner, problem, csrf: &ctx.csrf }.render(ctx.language)

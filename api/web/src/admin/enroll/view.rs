@@ -1,6 +1,6 @@
 //! Renders the enrollment form, the QR code and the prompt for the first code.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -128,7 +128,7 @@ impl EnrollForm<'_> {
         if self.login.is_empty() { String::new() } else { format!("{}@{}", self.login, self.realm) }
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let title = match self.name {
             "" => language.say("New token", "Neues Token").to_owned(),
             name => say!(language, "New token for {name}", "Neues Token für {name}"),
@@ -150,12 +150,12 @@ impl EnrollForm<'_> {
         }
     }
 
-    fn method_link(&self, language: Language, method: EnrollMethod) -> Markup {
+    fn method_link(&self, language: Language, method: EnrollMethod) -> Html {
         let address = format!("/manage/tokens/new?type={}&user={}", method.code(), url_encode(&self.user()));
         html! { a.chip href=(address) aria-current=[(method == self.method).then_some("true")] { (method.name(language)) } }
     }
 
-    fn fields(&self, language: Language) -> Markup {
+    fn fields(&self, language: Language) -> Html {
         let is_new_token = self.method != EnrollMethod::Hardware;
         let (action, verb) = if self.method.generates_codes() {
             ("create", language.say("Show QR code", "QR-Code anzeigen"))
@@ -196,7 +196,7 @@ impl EnrollForm<'_> {
         }
     }
 
-    fn owner(&self, language: Language) -> Markup {
+    fn owner(&self, language: Language) -> Html {
         if !self.login.is_empty() {
             return html! { (hidden_input("user", self.login)) (hidden_input("realm", self.realm)) };
         }
@@ -211,7 +211,7 @@ impl EnrollForm<'_> {
         }
     }
 
-    fn type_specific_fields(&self, language: Language) -> Markup {
+    fn type_specific_fields(&self, language: Language) -> Html {
         match self.method {
             EnrollMethod::App => html! {
                 p.soft { (language.say("An app on the phone shows a code. The next page lists suitable apps.", "Eine App auf dem Handy zeigt einen Code. Geeignete Apps nennt die nächste Seite.")) }
@@ -280,7 +280,7 @@ impl EnrollForm<'_> {
         }
     }
 
-    fn serial_field(&self, language: Language) -> Markup {
+    fn serial_field(&self, language: Language) -> Html {
         let input = html! {
             input.input name="serial" id="serial" list="stock" autocomplete="off" autocapitalize="none" spellcheck="false" required
                 value=(self.unassigned_serials.first().filter(|_| self.unassigned_serials.len() == 1).map_or("", String::as_str));
@@ -294,17 +294,17 @@ impl EnrollForm<'_> {
     }
 }
 
-fn text_field(name: &str, label: &str, help: &str, value: &str) -> Markup {
+fn text_field(name: &str, label: &str, help: &str, value: &str) -> Html {
     field(name, label, help, None, &text(name, "text", value))
 }
 
-fn secret_field(name: &str, label: &str, help: &str) -> Markup {
+fn secret_field(name: &str, label: &str, help: &str) -> Html {
     let input = html! { input.input type="password" name=(name) id=(name) autocomplete="off"; };
     field(name, label, help, None, &input)
 }
 
 /// Renders the advanced options: entering an existing seed and choosing the OTP format.
-fn advanced_options(language: Language, is_time_based: bool) -> Markup {
+fn advanced_options(language: Language, is_time_based: bool) -> Html {
     let default_label = language.say("Default", "Standard");
     html! {
         details {
@@ -326,7 +326,7 @@ fn advanced_options(language: Language, is_time_based: bool) -> Markup {
     }
 }
 
-fn remote_fields(language: Language) -> Markup {
+fn remote_fields(language: Language) -> Html {
     html! {
         (text_field("remote.server", language.say("Server URL", "Server-URL"), "https://otp.example.com", ""))
         (text_field("remote.serial", language.say("Remote serial", "Remote-Seriennummer"), language.say("Or enter a remote user below", "Oder unten einen Benutzer angeben"), ""))
@@ -335,7 +335,7 @@ fn remote_fields(language: Language) -> Markup {
     }
 }
 
-fn radius_fields(language: Language) -> Markup {
+fn radius_fields(language: Language) -> Html {
     html! {
         (text_field("radius.server", "Server", "radius.example.com:1812", ""))
         (text_field("radius.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
@@ -366,7 +366,7 @@ impl ScanPage<'_> {
         FirstCodeForm { serial, digits, return_url: back, problem: None, csrf }
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person {
                 header.head {
@@ -409,11 +409,11 @@ pub(crate) struct FirstCodeForm<'a> {
 
 impl FirstCodeForm<'_> {
     /// Renders the prompt as a full page for browsers without JavaScript. The seed is not shown again.
-    pub(crate) fn page(&self, language: Language) -> Markup {
+    pub(crate) fn page(&self, language: Language) -> Html {
         html! { div.work.person { div.card.step { (self.render(language)) } } }
     }
 
-    fn render(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Html {
         let Self { serial, digits, return_url: back, problem, csrf } = self;
         html! {
             form.text #confirm method="post" action="/manage/tokens/new" data-part="confirm" {
@@ -439,7 +439,7 @@ pub(crate) fn one_time_secrets_page(
     serial: &str,
     texts: &[(String, String)],
     back: &str,
-) -> Markup {
+) -> Html {
     html! {
         div.work.person {
             header.head { h1 { (say!(language, "{serial} enrolled", "{serial} ausgerollt")) } }

@@ -1,6 +1,6 @@
 //! Renders the form that starts an invitation job.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::rollout::invitations::{EMAILS_PER_MINUTE_MAX, REMINDERS_MAX, VALID_DAYS_MAX};
@@ -71,7 +71,7 @@ impl InvitationForm<'_> {
         self.recipients.total.saturating_sub(self.recipients.without_email)
     }
 
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         html! {
             div.work.invitations {
                 div { (parent_links(language)) h1 { (language.say("Invite users", "Benutzer einladen")) } }
@@ -99,7 +99,7 @@ impl InvitationForm<'_> {
         }
     }
 
-    fn no_method(&self, language: Language) -> Markup {
+    fn no_method(&self, language: Language) -> Html {
         let users = list_url(self.filter, Some(UserStatus::NotEnrolled));
         let note = Note {
             tone: Tone::Warn,
@@ -115,7 +115,7 @@ impl InvitationForm<'_> {
         }
     }
 
-    fn missing_configuration(&self, language: Language) -> Markup {
+    fn missing_configuration(&self, language: Language) -> Html {
         let note = |title, url, label| {
             let text = if self.may_configure {
                 ""
@@ -145,7 +145,7 @@ impl InvitationForm<'_> {
         }
     }
 
-    fn summary(&self, language: Language) -> Markup {
+    fn summary(&self, language: Language) -> Html {
         let UserFilter { realm, group, search } = self.filter;
         html! {
             p { (language.say(
@@ -167,7 +167,7 @@ impl InvitationForm<'_> {
         }
     }
 
-    fn fields(&self, language: Language) -> Markup {
+    fn fields(&self, language: Language) -> Html {
         let number = |name: &str, label: &str, help: &str, [value, min, max]: [u32; 3]| {
             field(
                 name,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::rollout::status::UserStatus;
@@ -30,7 +30,7 @@ pub(super) fn title(language: Language) -> &'static str {
     language.say("Invitations", "Einladungen")
 }
 
-pub(super) fn parent_links(language: Language) -> Markup {
+pub(super) fn parent_links(language: Language) -> Html {
     breadcrumbs(
         &[("/manage/users", Section::Users.name(language)), ("/manage/invitations", title(language))],
         "",
@@ -49,7 +49,7 @@ fn audience(job: &InvitationJobV1) -> String {
     if job.group.is_empty() { job.realm.to_string() } else { format!("{} ({})", job.group, job.realm) }
 }
 
-fn badge(language: Language, job: &InvitationJobV1) -> Markup {
+fn badge(language: Language, job: &InvitationJobV1) -> Html {
     let (style, english, german) = match job.phase {
         JobPhase::Inviting | JobPhase::Reminding if job.last_error.is_some() => {
             (StatusStyle::Warn, "Delayed", "Verzögert")
@@ -78,7 +78,7 @@ pub(super) fn job_list(
     jobs: &[Arc<InvitationJobV1>],
     may_start: bool,
     localize: Localize<'_>,
-) -> Markup {
+) -> Html {
     html! {
         div.work.invitations {
             div {
@@ -122,7 +122,7 @@ pub(super) struct JobPage<'a> {
 }
 
 impl JobPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let job = self.job;
         let is_live =
             !matches!(job.phase, JobPhase::Waiting | JobPhase::Finished) && !self.confirms_revocation;
@@ -140,7 +140,7 @@ impl JobPage<'_> {
         }
     }
 
-    fn progress(&self, language: Language) -> Markup {
+    fn progress(&self, language: Language) -> Html {
         let (job, progress) = (self.job, self.job.progress);
         let done = progress.sent + progress.skipped + progress.failed;
         let minutes = language.number(u64::from(
@@ -164,7 +164,7 @@ impl JobPage<'_> {
         }
     }
 
-    fn facts(&self, language: Language) -> Markup {
+    fn facts(&self, language: Language) -> Html {
         let job = self.job;
         let time = |at| (self.localize)(at).render_long(language);
         let counts = [
@@ -191,7 +191,7 @@ impl JobPage<'_> {
         }
     }
 
-    fn actions(&self, language: Language) -> Markup {
+    fn actions(&self, language: Language) -> Html {
         let (job, url) = (self.job, job_url(self.job.id));
         let action =
             |class, name, label| Form { action: &url, csrf: self.csrf }.button(class, "action", name, label);
@@ -220,7 +220,7 @@ impl JobPage<'_> {
         }
     }
 
-    fn failure_list(&self, language: Language) -> Markup {
+    fn failure_list(&self, language: Language) -> Html {
         html! {
             section.stack {
                 h2 { (language.say("Not invited", "Nicht eingeladen")) }

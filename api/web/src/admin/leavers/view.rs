@@ -1,6 +1,6 @@
 //! Renders the leavers job's plan and last run.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::leavers::plan::Plan;
@@ -32,7 +32,7 @@ pub(super) struct LeaversPage<'a> {
 }
 
 impl LeaversPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let running = Note {
             tone: Tone::Info,
             title: language.say("A run is in progress", "Die Bereinigung läuft"),
@@ -62,7 +62,7 @@ impl LeaversPage<'_> {
         }
     }
 
-    fn summary(&self, language: Language, plan: &Plan) -> Markup {
+    fn summary(&self, language: Language, plan: &Plan) -> Html {
         if plan.changes.is_empty() {
             let (tone, title) = match plan.skipped_resolvers.is_empty() {
                 true => (Tone::Success, language.say("No changes are due", "Keine Änderungen fällig")),
@@ -100,7 +100,7 @@ impl LeaversPage<'_> {
     }
 }
 
-fn details(language: Language, plan: &Plan) -> Markup {
+fn details(language: Language, plan: &Plan) -> Html {
     html! {
         @for spec in plan.skipped_resolvers.keys() {
             p.problem { (say!(language, "Resolver {0} is skipped, because its user list is unavailable, incomplete or empty.",
@@ -115,7 +115,7 @@ fn details(language: Language, plan: &Plan) -> Markup {
     }
 }
 
-fn row(language: Language, change: &Change) -> Markup {
+fn row(language: Language, change: &Change) -> Html {
     let (serial, owner) = (change.token.serial.as_str(), &change.token.owner);
     let name = change.login.clone().unwrap_or_else(|| former_user(language, change.former_login.as_deref()));
     let step = match change.step {

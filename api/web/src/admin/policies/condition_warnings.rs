@@ -1,12 +1,12 @@
 //! Renders warnings about a policy's conditions.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_core::decide::system::doctor::Finding;
 
 use crate::components::{Note, Tone};
 
-pub(super) fn condition_warnings(language: Language, findings: &[Finding]) -> Markup {
+pub(super) fn condition_warnings(language: Language, findings: &[Finding]) -> Html {
     let note = |finding: &Finding| {
         let fix = language.localize(&finding.fix).replace('`', "");
         Note { tone: Tone::Warn, title: language.localize(&finding.message), text: &fix, buttons: None }

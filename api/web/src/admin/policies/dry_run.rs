@@ -1,6 +1,6 @@
 //! Renders the effect of an unsaved policy, and why each candidate policy does or does not apply.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::login_outcome::describe;
@@ -27,7 +27,7 @@ pub(crate) struct DryRun<'a> {
 }
 
 impl DryRun<'_> {
-    pub(crate) fn render(&self, language: Language, policy: &Policy, errors: &[FieldError]) -> Markup {
+    pub(crate) fn render(&self, language: Language, policy: &Policy, errors: &[FieldError]) -> Html {
         let is_empty = policy.actions.is_empty();
         html! {
             @if !errors.is_empty() {
@@ -49,7 +49,7 @@ impl DryRun<'_> {
         }
     }
 
-    fn user_note(&self, language: Language) -> Markup {
+    fn user_note(&self, language: Language) -> Html {
         let user = self.user;
         let text = match self.result.user {
             UserResolution::Unknown(_) => say!(
@@ -72,7 +72,7 @@ impl DryRun<'_> {
         html! { p.soft { (text) } }
     }
 
-    fn render_login(&self, language: Language, login: &LoginEffect) -> Markup {
+    fn render_login(&self, language: Language, login: &LoginEffect) -> Html {
         let LoginEffect { application, before, after } = login;
         let style = match after {
             Outcome::Accepted(acceptance) if acceptance.factors > 1 => StatusStyle::Healthy,
@@ -108,7 +108,7 @@ impl DryRun<'_> {
         policy: &Policy,
         index: usize,
         effect: &ActionEffect,
-    ) -> Markup {
+    ) -> Html {
         let ActionEffect { action, before, after, explanations } = effect;
         let text = |written| value(self.result.policy.scope, action, written);
         let (before, after) = (&before.as_ref().map(text), &after.as_ref().map(text));
@@ -145,7 +145,7 @@ impl DryRun<'_> {
         }
     }
 
-    fn reason(&self, language: Language, explanation: &PolicyExplanation, draft: &Policy) -> Markup {
+    fn reason(&self, language: Language, explanation: &PolicyExplanation, draft: &Policy) -> Html {
         let (policy, verdict) = (&explanation.policy, &explanation.applicability);
         let (style, state) = match verdict {
             Applicability::Applies => (StatusStyle::Healthy, language.say("Applies", "Gilt")),
@@ -234,7 +234,7 @@ fn error_prefix(language: Language, field: Option<&PolicyField>) -> &'static str
     }
 }
 
-fn impact_note(language: Language, impact: PolicyImpact, policy: &Policy) -> Markup {
+fn impact_note(language: Language, impact: PolicyImpact, policy: &Policy) -> Html {
     let users = match impact.owner_count {
         1 => language.say("1 user", "1 Benutzer").to_owned(),
         many => say!(language, "{0} users", "{0} Benutzer", language.number(many as u64)),
@@ -284,7 +284,7 @@ fn impact_note(language: Language, impact: PolicyImpact, policy: &Policy) -> Mar
 }
 
 /// Lists the administrators who could still edit policies, and warns about a lockout.
-pub(crate) fn policy_editors_note(language: Language, writers: &PolicyWriters) -> Markup {
+pub(crate) fn policy_editors_note(language: Language, writers: &PolicyWriters) -> Html {
     let names = writers.names().join(", ");
     let (tone, title) = if writers.is_empty() {
         (

@@ -1,6 +1,6 @@
 //! Renders the policy editor: a guided form, a dry run and raw text fields. Editing a raw field overrides the form.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
@@ -87,7 +87,7 @@ impl Editor<'_> {
         if self.is_new { NEW_POLICY_PATH.to_owned() } else { url(&self.policy.name) }
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             form.rule #rule method="post" action=(self.url()) data-draft="answer texts" {
                 // Pressing Enter in a field activates the form's first button.
@@ -120,9 +120,9 @@ impl Editor<'_> {
         }
     }
 
-    fn app_warning(&self, language: Language) -> Markup {
+    fn app_warning(&self, language: Language) -> Html {
         if nondefault_otp_actions(&self.policy.scope, self.raw_actions).is_empty() {
-            return Markup::default();
+            return Html::default();
         }
         let title =
             language.say("Not every app supports these tokens", "Nicht jede App unterstützt diese Token");
@@ -130,7 +130,7 @@ impl Editor<'_> {
             .inline()
     }
 
-    fn header(&self, language: Language) -> Markup {
+    fn header(&self, language: Language) -> Html {
         let Policy { name, active, .. } = self.policy;
         html! {
             header.head {
@@ -149,7 +149,7 @@ impl Editor<'_> {
         }
     }
 
-    fn field_errors(&self, field: &PolicyField, label: &str) -> Markup {
+    fn field_errors(&self, field: &PolicyField, label: &str) -> Html {
         html! {
             @for error in self.errors.iter().filter(|error| error.field.as_ref() == Some(field)) {
                 p.problem { @if !label.is_empty() { (label) ": " } (error.reason) }
@@ -165,7 +165,7 @@ impl Editor<'_> {
         self.errors.iter().any(is_raw_field) && !(self.is_new && self.actions.is_empty())
     }
 
-    fn condition_inputs(&self, language: Language) -> Markup {
+    fn condition_inputs(&self, language: Language) -> Html {
         let Policy { scope, user, client, .. } = self.policy;
         let labels = condition_labels(language, scope);
         let user =
@@ -202,7 +202,7 @@ impl Editor<'_> {
         }
     }
 
-    fn realm(&self, language: Language) -> Markup {
+    fn realm(&self, language: Language) -> Html {
         let realm = self.policy.realm.as_str();
         let any = [("*".to_owned(), language.say("any realm", "irgendeinem Realm").to_owned())];
         let all = self.realms.iter().map(|realm| (realm.clone(), realm.clone()));
@@ -212,7 +212,7 @@ impl Editor<'_> {
         dropdown_or_text_field(["where", "wheres"], &options, (realm, other), ("Realm", hint))
     }
 
-    fn time(&self, language: Language) -> Markup {
+    fn time(&self, language: Language) -> Html {
         let time = self.policy.time.as_str();
         let time = if is_wildcard(time) { "* * * * * *;" } else { time };
         let options: Vec<(String, String)> = time_window_presets(language)
@@ -230,7 +230,7 @@ impl Editor<'_> {
         )
     }
 
-    fn render_action_sentence(&self, language: Language, index: usize, action: &Action) -> Markup {
+    fn render_action_sentence(&self, language: Language, index: usize, action: &Action) -> Html {
         let Action { name, value, description, .. } = action;
         let id = format!("do.{index}.{name}");
         let sentence = Sentence::for_action(language, &self.policy.scope, name, value);
@@ -269,7 +269,7 @@ impl Editor<'_> {
     }
 
     /// Renders the actions that can still be added to the policy. Those with a sentence template come first.
-    fn available_actions(&self, language: Language) -> Markup {
+    fn available_actions(&self, language: Language) -> Html {
         let has_label = |action: &&Action| {
             Sentence::for_action(language, &self.policy.scope, &action.name, &action.value).is_some()
         };
@@ -290,7 +290,7 @@ impl Editor<'_> {
         }
     }
 
-    fn action_option(&self, language: Language, action: &Action) -> Markup {
+    fn action_option(&self, language: Language, action: &Action) -> Html {
         let Action { name, value, description, .. } = action;
         let label = action_sentence(
             language,
@@ -309,7 +309,7 @@ impl Editor<'_> {
         }
     }
 
-    fn dry_run_panel(&self, language: Language) -> Markup {
+    fn dry_run_panel(&self, language: Language) -> Html {
         let DryRun { user, client, .. } = self.dry_run;
         let user_label =
             if condition_labels::is_admin_scope(&self.policy.scope) { "eve" } else { "bob@office" };
@@ -333,7 +333,7 @@ impl Editor<'_> {
     }
 
     /// Renders the raw fields, with hidden copies of their values so that edits can be detected.
-    fn raw_fields(&self, language: Language) -> Markup {
+    fn raw_fields(&self, language: Language) -> Html {
         let Policy { scope, user, realm, client, time, active, .. } = self.policy;
         let say = |english, german| language.say(english, german);
         let scopes: Vec<(&str, &str)> = self.scopes.iter().map(|scope| (*scope, *scope)).collect();
@@ -372,7 +372,7 @@ impl Editor<'_> {
         }
     }
 
-    fn buttons(&self, language: Language) -> Markup {
+    fn buttons(&self, language: Language) -> Html {
         let Policy { name, active, .. } = self.policy;
         let (switch, text) = match active {
             true => ("off", language.say("Disable", "Deaktivieren")),
@@ -393,7 +393,7 @@ impl Editor<'_> {
     }
 
     /// Renders both versions side by side. Saving again overwrites the stored version.
-    fn conflict_note(&self, language: Language, conflict: &EditConflict) -> Markup {
+    fn conflict_note(&self, language: Language, conflict: &EditConflict) -> Html {
         let title = match conflict.is_deleted {
             true => language.say(
                 "This policy was deleted while you were editing it",
@@ -426,7 +426,7 @@ impl Editor<'_> {
     }
 }
 
-fn inline_input(name: &str, value: &str, hint: &str, label: &str) -> Markup {
+fn inline_input(name: &str, value: &str, hint: &str, label: &str) -> Html {
     let size = value.chars().count().max(hint.chars().count()).clamp(4, 32);
     html! {
         input.blank name=(name) value=(value) placeholder=(hint) aria-label=(label) size=(size) list={ (name) "-options" }
@@ -440,7 +440,7 @@ fn dropdown_or_text_field(
     options: &[(String, String)],
     (current, other): (&str, &str),
     (label, hint): (&str, &str),
-) -> Markup {
+) -> Html {
     let is_known = options.iter().any(|(value, _)| value == current);
     html! {
         select.blank name=(menu) aria-label=(label) {
@@ -458,7 +458,7 @@ fn value_input(
     action: &Action,
     values: &[(String, &str)],
     has_focus: bool,
-) -> Markup {
+) -> Html {
     let Action { name, value, input: input_kind, .. } = action;
     let on_off =
         [("true".to_owned(), language.say("on", "an")), ("false".to_owned(), language.say("off", "aus"))];

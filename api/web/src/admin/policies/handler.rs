@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use maud::Markup;
+use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::csrf::has_valid_token;
 use tessera_api_http::error::Failure;
@@ -46,7 +46,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     }
     let picker = match ctx.has_right(WRITE) {
         true => template_picker(ctx.language, false),
-        false => Markup::default(),
+        false => Html::default(),
     };
     let content = search.index(view::POLICIES_PATH, "").render_main(ctx.language, &picker);
     Ok(page_with_flash(&call, &ctx, ctx.language.say("Policies", "Richtlinien"), &content, None))
@@ -324,7 +324,7 @@ pub(super) fn page_with_flash(
     call: &Call,
     ctx: &AdminContext,
     title: &str,
-    content: &Markup,
+    content: &Html,
     selected: Option<&Policy>,
 ) -> Reply {
     let flash = match selected {
@@ -335,7 +335,7 @@ pub(super) fn page_with_flash(
     ctx.page(title, content, notice)
 }
 
-fn policy_flash(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(String, Option<Markup>)> {
+fn policy_flash(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(String, Option<Html>)> {
     let (language, name) = (ctx.language, policy.name.as_str());
     let undo = |action| Some(render_undo(language, name, &export([policy]), action, &ctx.csrf));
     match (Flash::read(call)?.action, policy.fields.active) {

@@ -1,6 +1,6 @@
 //! Warns administrators when a policy change would remove some of their own permissions.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::policy::LostRights;
@@ -33,7 +33,7 @@ pub(super) fn scope_label(language: Language, scope: Scope) -> &'static str {
 }
 
 /// Renders the warning with a button that saves the enclosing form.
-pub(super) fn confirmation(language: Language, lost: &LostRights) -> Markup {
+pub(super) fn confirmation(language: Language, lost: &LostRights) -> Html {
     let button = html! {
         (hidden_input(ACCEPTED_FIELD, &summary(lost)))
         button.button.stop name="action" value="save" { (language.say("Save anyway", "Trotzdem speichern")) }
@@ -42,11 +42,11 @@ pub(super) fn confirmation(language: Language, lost: &LostRights) -> Markup {
 }
 
 /// Renders the warning, or nothing if no permission is lost.
-pub(super) fn warning(language: Language, lost: &LostRights) -> Markup {
-    render(language, lost, &Markup::default())
+pub(super) fn warning(language: Language, lost: &LostRights) -> Html {
+    render(language, lost, &Html::default())
 }
 
-fn render(language: Language, lost: &LostRights, button: &Markup) -> Markup {
+fn render(language: Language, lost: &LostRights, button: &Html) -> Html {
     html! {
         @if !lost.is_empty() {
             div.note.warn role="alert" {

@@ -1,6 +1,6 @@
 //! Templates for new policies. Each one opens a prefilled editor.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::definitions;
@@ -137,7 +137,7 @@ pub(super) fn title(language: Language, policy: &Policy) -> Option<&'static str>
     Some(language.say(english, german))
 }
 
-pub(crate) fn template_picker(language: Language, is_page: bool) -> Markup {
+pub(crate) fn template_picker(language: Language, is_page: bool) -> Html {
     let scopes = Scope::ALL.map(|scope| (scope.name(), definitions(scope).count()));
     let title = language.say("Choose a template", "Vorlage wählen");
     let say = |[english, german]: [&'static str; 2]| language.say(english, german);

@@ -1,6 +1,6 @@
 //! Renders the policy list and the read-only view of a policy.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::impact::Impact;
@@ -153,20 +153,20 @@ pub(crate) struct Policies<'a> {
 
 impl Policies<'_> {
     /// Renders the list as a sidebar next to `content`.
-    pub(crate) fn render_sidebar(&self, language: Language, content: &Markup) -> Markup {
+    pub(crate) fn render_sidebar(&self, language: Language, content: &Html) -> Html {
         html! {
             div.rules { (self.index(language, true)) div.rule-page { (content) } }
         }
     }
 
     /// Renders the list as the main content. `content` appears next to it on wide screens.
-    pub(crate) fn render_main(&self, language: Language, content: &Markup) -> Markup {
+    pub(crate) fn render_main(&self, language: Language, content: &Html) -> Html {
         html! {
             div.rules.alone { (self.index(language, false)) div.rule-page { (content) } }
         }
     }
 
-    fn index(&self, language: Language, has_title: bool) -> Markup {
+    fn index(&self, language: Language, has_title: bool) -> Html {
         let title = language.say("Policies", "Richtlinien");
         html! {
             nav.index aria-label=(title) {
@@ -187,7 +187,7 @@ impl Policies<'_> {
         }
     }
 
-    fn groups(&self, language: Language) -> Markup {
+    fn groups(&self, language: Language) -> Html {
         let visible = self.list.get(..MAX_LISTED).unwrap_or(self.list);
         let policies_for = |topic| {
             visible.iter().filter(move |policy| Topic::for_policy(policy) == topic).collect::<Vec<_>>()
@@ -210,7 +210,7 @@ impl Policies<'_> {
         }
     }
 
-    fn row(&self, language: Language, policy: &Policy) -> Markup {
+    fn row(&self, language: Language, policy: &Policy) -> Html {
         html! {
             a href=(url(&policy.name)) aria-current=[(policy.name == self.selected).then_some("true")] {
                 b { (policy.title(language)) }
@@ -220,7 +220,7 @@ impl Policies<'_> {
     }
 }
 
-pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
+pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Html {
     let detail_row = |name: &str, value: &str| html! { dt { (name) } dd.code { (value) } };
     html! {
         article.rule {
@@ -250,7 +250,7 @@ pub(crate) fn confirm_removal(
     csrf: &str,
     lost: &LostRights,
     impact: Option<&Impact>,
-) -> Markup {
+) -> Html {
     let address = url(&policy.name);
     let conditions = policy.conditions_summary(language);
     let buttons = html! {
@@ -278,7 +278,7 @@ pub(crate) fn confirm_removal(
 
 /// Renders the button that undoes enabling or disabling a policy. The button has no effect if the policy no longer
 /// matches `version`.
-pub(crate) fn render_undo(language: Language, name: &str, version: &str, action: &str, csrf: &str) -> Markup {
+pub(crate) fn render_undo(language: Language, name: &str, version: &str, action: &str, csrf: &str) -> Html {
     let address = url(name);
     let button = html! {
         (hidden_input("seen", version))
@@ -287,7 +287,7 @@ pub(crate) fn render_undo(language: Language, name: &str, version: &str, action:
     Form { action: &address, csrf }.wrap("", &button)
 }
 
-pub(crate) fn status_badge(language: Language, active: bool) -> Markup {
+pub(crate) fn status_badge(language: Language, active: bool) -> Html {
     let (style, text) = match active {
         true => (StatusStyle::Healthy, language.say("Enabled", "Aktiviert")),
         false => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),

@@ -1,6 +1,6 @@
 //! Renders the blocked sources.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -23,7 +23,7 @@ pub(super) struct ProtectionPage<'a> {
 }
 
 impl ProtectionPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person.settings {
                 div.head {
@@ -45,7 +45,7 @@ impl ProtectionPage<'_> {
         }
     }
 
-    fn search(&self, language: Language) -> Markup {
+    fn search(&self, language: Language) -> Html {
         let (shown, total) = (self.rows.len(), self.total);
         html! {
             form.filters role="search" {
@@ -59,7 +59,7 @@ impl ProtectionPage<'_> {
         }
     }
 
-    fn row(&self, language: Language, row: &BlockRow<'_>) -> Markup {
+    fn row(&self, language: Language, row: &BlockRow<'_>) -> Html {
         let users = row.users;
         let unblock = html! {
             (hidden_input("source", row.source))

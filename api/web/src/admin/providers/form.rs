@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::configuration::fields::{Field, FieldType};
@@ -111,7 +111,7 @@ impl Provider<'_> {
         }
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person.provider {
                 (breadcrumbs(&[("/manage/messages", Section::Messages.name(language))], channel_label(self.channel, language)))
@@ -131,11 +131,11 @@ impl Provider<'_> {
         }
     }
 
-    fn action_button(&self, action: &str, text: &str) -> Markup {
+    fn action_button(&self, action: &str, text: &str) -> Html {
         Form { action: &self.url(), csrf: self.csrf }.button("", "action", action, text)
     }
 
-    fn class_picker(&self, language: Language) -> Markup {
+    fn class_picker(&self, language: Language) -> Html {
         let all = classes(self.channel);
         html! {
             @if all.len() > 1 {
@@ -149,7 +149,7 @@ impl Provider<'_> {
         }
     }
 
-    fn form(&self, language: Language) -> Markup {
+    fn form(&self, language: Language) -> Html {
         let content = html! {
             @if let Some(form) = self.form {
                 fieldset disabled[!self.may_write] { (self.fields(language, form)) }
@@ -166,7 +166,7 @@ impl Provider<'_> {
         Form { action: &self.url(), csrf: self.csrf }.wrap("", &content)
     }
 
-    fn fields(&self, language: Language, form: &FormValues) -> Markup {
+    fn fields(&self, language: Language, form: &FormValues) -> Html {
         let render_fields = |is_advanced: bool| {
             let fields = fields_of(self.kind).filter(move |field| field.is_advanced == is_advanced);
             html! { @for setting in fields { (setting_field(language, self.kind, &setting, form.values.get(setting.key))) } }
@@ -214,7 +214,7 @@ impl Provider<'_> {
         }
     }
 
-    fn test_panel(&self, language: Language) -> Markup {
+    fn test_panel(&self, language: Language) -> Html {
         let (label, example) = recipient(self.channel, language);
         let to = self.form.map_or("", |form| form.to.as_str());
         html! {
@@ -246,7 +246,7 @@ impl Provider<'_> {
     }
 
     /// Renders the delete button, or the reason why the provider cannot be deleted.
-    fn delete_section(&self, language: Language) -> Markup {
+    fn delete_section(&self, language: Language) -> Html {
         html! {
             @if !self.used_by.is_empty() {
                 p.soft {
@@ -269,7 +269,7 @@ impl Provider<'_> {
         }
     }
 
-    fn removal_dialog(&self, language: Language) -> Markup {
+    fn removal_dialog(&self, language: Language) -> Html {
         let form = Form { action: &self.url(), csrf: self.csrf };
         let content = html! {
             @if self.form.is_none() {
@@ -311,7 +311,7 @@ impl Provider<'_> {
 }
 
 impl TestResult {
-    fn render(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Html {
         let title = match (&self.problem, self.is_send_test) {
             (None, true) => language.say("Test message sent", "Testnachricht gesendet"),
             (None, false) => language.say("Connection successful", "Verbindung erfolgreich"),
@@ -337,7 +337,7 @@ impl TestResult {
     }
 }
 
-fn text_area(name: &str, value: &str, is_code: bool) -> Markup {
+fn text_area(name: &str, value: &str, is_code: bool) -> Html {
     let rows = value.lines().count().clamp(2, 16);
     html! {
         // Add a leading newline, because browsers strip the first one from a textarea.
@@ -345,7 +345,7 @@ fn text_area(name: &str, value: &str, is_code: bool) -> Markup {
     }
 }
 
-fn setting_field(language: Language, kind: ProviderClass, setting: &Field, value: Option<&Value>) -> Markup {
+fn setting_field(language: Language, kind: ProviderClass, setting: &Field, value: Option<&Value>) -> Html {
     let (label, help) = field_translations::provider_field_texts(language, kind, setting);
     let name = setting.key;
     let displayed = match value {
@@ -393,7 +393,7 @@ fn option_label(language: Language, value: &str) -> &str {
     }
 }
 
-fn secret_input(language: Language, name: &str, value: Option<&Value>) -> Markup {
+fn secret_input(language: Language, name: &str, value: Option<&Value>) -> Html {
     let stored = value == Some(&Value::Stored);
     html! {
         input.input type="password" name=(name) id=(name) autocomplete="new-password" required[value == Some(&Value::MustReenter)]

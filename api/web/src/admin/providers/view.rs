@@ -1,6 +1,6 @@
 //! Renders the message providers in failover order.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::provider::ProviderUsage;
@@ -24,7 +24,7 @@ pub(crate) struct Row {
 }
 
 impl Row {
-    fn usage_badge(&self, language: Language) -> Markup {
+    fn usage_badge(&self, language: Language) -> Html {
         match (self.is_default, self.used_by.is_empty()) {
             (true, _) => StatusStyle::Healthy.badge(&language.say("Default", "Standard")),
             (false, false) => StatusStyle::Healthy.badge(&language.say("Used by policy", "Per Richtlinie")),
@@ -44,7 +44,7 @@ pub(crate) struct ProvidersPage<'a> {
 }
 
 impl ProvidersPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person {
                 div.head { h1 { (language.say("Messages", "Nachrichten")) } }
@@ -55,7 +55,7 @@ impl ProvidersPage<'_> {
         }
     }
 
-    fn section(&self, language: Language, channel: Channel) -> Markup {
+    fn section(&self, language: Language, channel: Channel) -> Html {
         let rows: Vec<&Row> = self.rows.iter().filter(|row| row.channel == channel).collect();
         let add = html! {
             @if self.may_write {
@@ -75,7 +75,7 @@ impl ProvidersPage<'_> {
     }
 }
 
-fn item(language: Language, row: &Row) -> Markup {
+fn item(language: Language, row: &Row) -> Html {
     html! {
         li {
             (icon(row.channel))

@@ -1,6 +1,6 @@
 //! Renders the realm page.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::impact::Impact;
@@ -48,15 +48,15 @@ pub(crate) struct RealmPage<'a> {
 }
 
 impl RealmPage<'_> {
-    fn form(&self, class: &str, content: &Markup) -> Markup {
+    fn form(&self, class: &str, content: &Html) -> Html {
         Form { action: &realm_url(self.name), csrf: self.csrf }.wrap(class, content)
     }
 
-    fn action_button(&self, class: &str, action: &str, text: &str) -> Markup {
+    fn action_button(&self, class: &str, action: &str, text: &str) -> Html {
         self.form("", &html! { button.button.(class) name="action" value=(action) { (text) } })
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person {
                 div.head {
@@ -76,7 +76,7 @@ impl RealmPage<'_> {
         }
     }
 
-    fn confirmation(&self, language: Language, change: &PendingChange<'_>) -> Markup {
+    fn confirmation(&self, language: Language, change: &PendingChange<'_>) -> Html {
         let buttons = html! {
             (hidden_input("store", change.resolver))
             button.button.stop name="action" value=(change.action) { (language.say("Save anyway", "Trotzdem speichern")) }
@@ -104,7 +104,7 @@ impl RealmPage<'_> {
         }
     }
 
-    fn render_buttons(&self, language: Language) -> Markup {
+    fn render_buttons(&self, language: Language) -> Html {
         let page_url = realm_url(self.name);
         let users = format!("/manage/users?realm={}", url_encode(self.name));
         html! {
@@ -117,7 +117,7 @@ impl RealmPage<'_> {
         }
     }
 
-    fn resolver_list(&self, language: Language) -> Markup {
+    fn resolver_list(&self, language: Language) -> Html {
         html! {
             section {
                 div.head { h2 { (language.say("Resolvers, in lookup order", "Reihenfolge der Resolver")) } }
@@ -129,7 +129,7 @@ impl RealmPage<'_> {
         }
     }
 
-    fn render_member(&self, language: Language, index: usize, member: &Member) -> Markup {
+    fn render_member(&self, language: Language, index: usize, member: &Member) -> Html {
         let name = member.name.as_str();
         let up = say!(language, "Move {name} up", "{name} nach oben");
         html! {
@@ -151,7 +151,7 @@ impl RealmPage<'_> {
         }
     }
 
-    fn add_form(&self, language: Language) -> Markup {
+    fn add_form(&self, language: Language) -> Html {
         let options: Vec<(&str, &str)> =
             self.other_resolvers.iter().map(|name| (name.as_str(), name.as_str())).collect();
         self.form(
@@ -164,7 +164,7 @@ impl RealmPage<'_> {
         )
     }
 
-    fn alias_list(&self, language: Language) -> Markup {
+    fn alias_list(&self, language: Language) -> Html {
         let help = language.say(
             "Users can log in with an alias instead of the realm name, as in CORP\\anna or anna@corp.example.",
             "Benutzer können statt des Realm-Namens einen Alias angeben, etwa CORP\\anna oder anna@corp.example.",
@@ -187,7 +187,7 @@ impl RealmPage<'_> {
         }
     }
 
-    fn alias(&self, language: Language, alias: &str) -> Markup {
+    fn alias(&self, language: Language, alias: &str) -> Html {
         let label = say!(language, "Remove {alias}", "{alias} entfernen");
         html! {
             li {
@@ -202,7 +202,7 @@ impl RealmPage<'_> {
         }
     }
 
-    fn render_dialog(&self, language: Language, tokens: Option<u64>) -> Markup {
+    fn render_dialog(&self, language: Language, tokens: Option<u64>) -> Html {
         let name = self.name;
         let token_note = match tokens {
             None => language

@@ -1,6 +1,6 @@
 //! Renders current and historical token and user counts.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -94,7 +94,7 @@ fn number(language: Language, number: Option<u64>) -> String {
 }
 
 impl Reports<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person.settings.reports {
                 div.head {
@@ -110,7 +110,7 @@ impl Reports<'_> {
         }
     }
 
-    fn current_counts_section(&self, language: Language, rows: &[(String, RealmCounts)]) -> Markup {
+    fn current_counts_section(&self, language: Language, rows: &[(String, RealmCounts)]) -> Html {
         let has_user_counts = self.totals.users.is_some();
         let line = |name: &str, counts: &RealmCounts| {
             let RealmCounts { tokens, enabled, pending, enrolled, assigned, owner_count: owners, users } =
@@ -174,7 +174,7 @@ impl Reports<'_> {
 }
 
 impl TrendSection {
-    fn render(&self, language: Language, csrf: &str) -> Markup {
+    fn render(&self, language: Language, csrf: &str) -> Html {
         let has_data = self.trends.iter().any(|trend| trend.all_time_peak.is_some());
         html! {
             section #past {
@@ -198,7 +198,7 @@ impl TrendSection {
         }
     }
 
-    fn filter_form(&self, language: Language) -> Markup {
+    fn filter_form(&self, language: Language) -> Html {
         let states = STATES.map(|(name, [english, german])| (name, language.say(english, german)));
         html! {
             form.period action=(PAGE) {
@@ -210,7 +210,7 @@ impl TrendSection {
         }
     }
 
-    fn table(&self, language: Language) -> Markup {
+    fn table(&self, language: Language) -> Html {
         let y_max =
             self.trends.iter().flat_map(|trend| &trend.steps).flatten().max().copied().unwrap_or_default();
         let visible = self.trends.iter().filter(|trend| trend.all_time_peak.is_some());
@@ -250,7 +250,7 @@ impl TrendSection {
         }
     }
 
-    fn steps(&self, language: Language) -> Markup {
+    fn steps(&self, language: Language) -> Html {
         let visible: Vec<&TrendChart> =
             self.trends.iter().filter(|trend| trend.all_time_peak.is_some()).collect();
         let title = match self.days {
@@ -285,7 +285,7 @@ impl TrendSection {
     }
 }
 
-fn reporting_disabled_note(language: Language) -> Markup {
+fn reporting_disabled_note(language: Language) -> Html {
     let add =
         button("", "/manage/policies/new", Some(Icon::Plus), language.say("New policy", "Neue Richtlinie"));
     Note {
@@ -301,7 +301,7 @@ fn reporting_disabled_note(language: Language) -> Markup {
     .inline()
 }
 
-fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
+fn purge_dialog(language: Language, day: &str, csrf: &str) -> Html {
     let content = html! {
         (field("date", language.say("Delete data before", "Daten löschen vor dem"), "", None, &text("date", "date", day)))
         (dialog_buttons(language, "", "forget", language.say("Delete", "Löschen"), PAGE))
@@ -322,7 +322,7 @@ fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
 const CHART_HEIGHT: u64 = 100;
 
 /// Renders a step chart. `y_max` is the maximum across all charts, so that they share one scale.
-fn chart(language: Language, steps: &[Option<u64>], y_max: u64) -> Markup {
+fn chart(language: Language, steps: &[Option<u64>], y_max: u64) -> Html {
     let mut path = String::new();
     let mut has_previous = false;
     for (index, count) in steps.iter().enumerate() {

@@ -1,6 +1,6 @@
 //! Renders the resolver page.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -41,7 +41,7 @@ pub(crate) struct ResolverPage<'a> {
     pub(crate) linked: &'a [String],
     /// The number of users, if known without querying the resolver.
     pub(crate) count: Option<u64>,
-    pub(crate) problem: Option<Markup>,
+    pub(crate) problem: Option<Html>,
     pub(crate) is_reachable: bool,
     pub(crate) may_change: bool,
     /// Resolvers to which the administrator may move tokens.
@@ -51,7 +51,7 @@ pub(crate) struct ResolverPage<'a> {
 }
 
 impl ResolverPage<'_> {
-    pub(crate) fn render(&self, language: Language, form: Option<&Markup>) -> Markup {
+    pub(crate) fn render(&self, language: Language, form: Option<&Html>) -> Html {
         html! {
             div.work.person {
                 div.head {
@@ -80,7 +80,7 @@ impl ResolverPage<'_> {
         }
     }
 
-    fn render_buttons(&self, language: Language) -> Markup {
+    fn render_buttons(&self, language: Language) -> Html {
         let page_url = resolver_url(self.name);
         let copy = format!("/manage/stores/new?from={}", form::url_encode(self.name));
         html! {
@@ -93,12 +93,12 @@ impl ResolverPage<'_> {
         }
     }
 
-    fn render_dialog(&self, title: &str, text: &str, content: &Markup) -> Markup {
+    fn render_dialog(&self, title: &str, text: &str, content: &Html) -> Html {
         let body = html! { h2 { (title) } p.soft { (text) } (content) };
         Form { action: &resolver_url(self.name), csrf: self.csrf }.wrap("card question boxed", &body)
     }
 
-    fn move_dialog(&self, language: Language) -> Markup {
+    fn move_dialog(&self, language: Language) -> Html {
         let options: Vec<(&str, &str)> =
             self.migration_targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
         let label = language.say("Target resolver", "Ziel-Resolver");
@@ -116,7 +116,7 @@ impl ResolverPage<'_> {
         )
     }
 
-    fn replacement_dialog(&self, language: Language) -> Markup {
+    fn replacement_dialog(&self, language: Language) -> Html {
         let options: Vec<_> =
             self.migration_targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
         self.render_dialog(
@@ -132,7 +132,7 @@ impl ResolverPage<'_> {
         )
     }
 
-    fn removal_dialog(&self, language: Language) -> Markup {
+    fn removal_dialog(&self, language: Language) -> Html {
         let name = self.name;
         if !self.realms.is_empty() {
             return html! {
@@ -164,7 +164,7 @@ impl ResolverPage<'_> {
     }
 }
 
-pub(crate) fn new_resolver_page(language: Language, kind: ResolverType, form: &Markup) -> Markup {
+pub(crate) fn new_resolver_page(language: Language, kind: ResolverType, form: &Html) -> Html {
     html! {
         div.work.person {
             div {

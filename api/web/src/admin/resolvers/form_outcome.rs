@@ -1,6 +1,6 @@
 //! Outcomes shared by the resolver form and the user import form.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
 use tessera_core::decision::Refusal;
@@ -11,7 +11,7 @@ use crate::components::button;
 
 pub(crate) enum FormOutcome {
     Done(Reply),
-    Form(Markup),
+    Form(Html),
 }
 
 /// Reports that the resolver was saved but not added to the realm, usually because another resolver in that realm is

@@ -1,6 +1,6 @@
 //! Previews and replaces a resolver.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -50,7 +50,7 @@ pub(super) async fn page(
     Ok(ctx.page(&title, &html! { div.work.undo { h1 { (title) } (form) } }, None))
 }
 
-fn report(language: Language, result: &Replacement) -> Markup {
+fn report(language: Language, result: &Replacement) -> Html {
     let logins = |wanted: bool| -> Vec<String> {
         result
             .unmatched_users
@@ -94,7 +94,7 @@ fn report(language: Language, result: &Replacement) -> Markup {
     }
 }
 
-fn list(class: &str, label: &str, names: &[String]) -> Markup {
+fn list(class: &str, label: &str, names: &[String]) -> Html {
     let (shown, rest) = names.split_at(names.len().min(NAMES_MAX));
     html! {
         @if !names.is_empty() {

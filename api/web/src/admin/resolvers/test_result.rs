@@ -1,6 +1,6 @@
 //! Renders the result of a resolver test, and the name and realm fields.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decision::Refusal;
@@ -62,7 +62,7 @@ pub(crate) struct NameAndRealm {
 pub(crate) const NEW_REALM: &str = ":new";
 
 impl NameAndRealm {
-    pub(crate) fn fields(&self, language: Language) -> Markup {
+    pub(crate) fn fields(&self, language: Language) -> Html {
         let new_realm_label = language.say("New realm", "Neuer Realm");
         let none = language.say("None yet", "Noch keiner");
         html! {
@@ -103,7 +103,7 @@ impl TestResult {
         }
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         match self {
             Self::Failure(error) => render_failure(language, error),
             Self::PasswordRequired => error_note(
@@ -148,11 +148,11 @@ impl TestResult {
 pub(crate) fn render_failure(
     language: Language,
     ResolverFailure { cause, message }: &ResolverFailure,
-) -> Markup {
+) -> Html {
     error_note(error_advice::title(language, cause), &error_advice::advice(language, cause), message)
 }
 
-fn error_note(title: &str, help: &str, details: &str) -> Markup {
+fn error_note(title: &str, help: &str, details: &str) -> Html {
     html! {
         div.note.stop role="alert" {
             (Tone::Warn.icon())
@@ -163,7 +163,7 @@ fn error_note(title: &str, help: &str, details: &str) -> Markup {
     }
 }
 
-fn incomplete_result_warning(language: Language, note: &str) -> Markup {
+fn incomplete_result_warning(language: Language, note: &str) -> Html {
     html! {
         div.note.warn {
             (Tone::Warn.icon())
@@ -173,7 +173,7 @@ fn incomplete_result_warning(language: Language, note: &str) -> Markup {
     }
 }
 
-fn unencrypted_warning(language: Language) -> Markup {
+fn unencrypted_warning(language: Language) -> Html {
     Note {
         tone: Tone::Warn,
         title: language.say("The connection is not encrypted", "Die Verbindung ist nicht verschlüsselt"),
@@ -186,7 +186,7 @@ fn unencrypted_warning(language: Language) -> Markup {
     .inline()
 }
 
-pub(crate) fn table(language: Language, sample: &[SampleUser]) -> Markup {
+pub(crate) fn table(language: Language, sample: &[SampleUser]) -> Html {
     html! {
         table.table.nodes.sample {
             thead {

@@ -1,6 +1,6 @@
 //! Renders the lists of resolvers and realms.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::users::realm::RealmView;
@@ -148,7 +148,7 @@ pub(super) fn links(
     language: Language,
     names: impl IntoIterator<Item = impl AsRef<str>>,
     address: fn(&str) -> String,
-) -> Markup {
+) -> Html {
     html! {
         @for (index, name) in names.into_iter().enumerate() {
             @if index > 0 { ", " }
@@ -157,7 +157,7 @@ pub(super) fn links(
     }
 }
 
-pub(crate) fn type_picker(language: Language, kinds: &[ResolverType]) -> Markup {
+pub(crate) fn type_picker(language: Language, kinds: &[ResolverType]) -> Html {
     html! {
         ul.kinds {
             @for kind in kinds {
@@ -179,7 +179,7 @@ impl ResolversPage<'_> {
         self.resolvers.iter().filter(|resolver| resolver.kind != ResolverType::Administrators)
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let has_resolvers = self.user_resolvers().next().is_some();
         let has_user_realm = self.realms.iter().any(|realm| !realm.admin);
         let show_realm_form =
@@ -200,7 +200,7 @@ impl ResolversPage<'_> {
         }
     }
 
-    fn setup_guide(&self, language: Language, has_resolvers: bool) -> Markup {
+    fn setup_guide(&self, language: Language, has_resolvers: bool) -> Html {
         let (title, text) = if has_resolvers {
             (
                 language.say("One more step: create a realm", "Ein Schritt fehlt noch: ein Realm"),
@@ -228,7 +228,7 @@ impl ResolversPage<'_> {
         }
     }
 
-    fn list(&self, language: Language) -> Markup {
+    fn list(&self, language: Language) -> Html {
         html! {
             section aria-label=(language.say("Resolvers", "Resolver")) {
                 ul.card.items.stores {
@@ -251,7 +251,7 @@ impl ResolversPage<'_> {
         }
     }
 
-    fn realms(&self, language: Language, show_realm_form: bool) -> Markup {
+    fn realms(&self, language: Language, show_realm_form: bool) -> Html {
         html! {
             section {
                 div.head {
@@ -279,7 +279,7 @@ impl ResolversPage<'_> {
         }
     }
 
-    fn realm_form(&self, language: Language) -> Markup {
+    fn realm_form(&self, language: Language) -> Html {
         let submitted = self.new_realm.cloned().unwrap_or_default();
         let has_one_resolver = self.user_resolvers().count() == 1;
         let content = html! {
@@ -301,7 +301,7 @@ impl ResolversPage<'_> {
     }
 }
 
-pub(crate) fn reachability_badge(language: Language, is_reachable: bool) -> Markup {
+pub(crate) fn reachability_badge(language: Language, is_reachable: bool) -> Html {
     if is_reachable {
         StatusStyle::Healthy.badge(&language.say("Reachable", "Erreichbar"))
     } else {
@@ -309,11 +309,11 @@ pub(crate) fn reachability_badge(language: Language, is_reachable: bool) -> Mark
     }
 }
 
-pub(crate) fn breadcrumb_nav(language: Language) -> Markup {
+pub(crate) fn breadcrumb_nav(language: Language) -> Html {
     breadcrumbs(&[(Section::Resolvers.url(), Section::Resolvers.name(language))], "")
 }
 
-pub(crate) fn type_selection_page(language: Language, kinds: &[ResolverType]) -> Markup {
+pub(crate) fn type_selection_page(language: Language, kinds: &[ResolverType]) -> Html {
     html! {
         div.work.person {
             div { (breadcrumb_nav(language)) h1 { (language.say("Choose a resolver type", "Resolver-Typ wählen")) } }
@@ -343,7 +343,7 @@ mod tests {
             new_realm: None,
             csrf: "c",
         };
-        page.render(Language::English).0
+        page.render(Language::English).into_string()
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Renders the state of self-enrollment and the form that changes it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::settings::public_url_path;
@@ -20,7 +20,7 @@ pub(super) struct SelfServicePage<'a> {
 }
 
 impl SelfServicePage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person.self-enrollment {
                 div.head { h1 { (Section::SelfService.name(language)) } }
@@ -44,7 +44,7 @@ impl SelfServicePage<'_> {
         }
     }
 
-    fn summary(&self, language: Language) -> Markup {
+    fn summary(&self, language: Language) -> Html {
         let (tone, title, text) = match (self.status.is_enabled, &self.status.passkey_domain) {
             (true, Some(domain)) => (
                 Tone::Success,
@@ -103,7 +103,7 @@ impl SelfServicePage<'_> {
         Note { tone, title, text: &text, buttons }.banner()
     }
 
-    fn form(&self, language: Language) -> Markup {
+    fn form(&self, language: Language) -> Html {
         let url = self.form.url.as_deref().unwrap_or_default().trim();
         let url_problem = (!url.is_empty() && !is_public_url(url)).then(|| {
             language.say(
@@ -138,7 +138,7 @@ impl SelfServicePage<'_> {
     }
 }
 
-fn explanation(language: Language) -> Markup {
+fn explanation(language: Language) -> Html {
     html! {
         section.question {
             h2 { (language.say("How self-service works", "So funktioniert der Self-Service")) }

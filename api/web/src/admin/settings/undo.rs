@@ -4,7 +4,7 @@
 //! "Undo" button changes settings.
 
 use data_encoding::BASE64URL_NOPAD;
-use maud::Markup;
+use maud::Html;
 use percent_encoding::percent_decode_str;
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
@@ -106,7 +106,7 @@ impl UndoRecord {
     }
 
     /// Renders the undo button while the change can still be undone.
-    pub(crate) fn render_undo(&self, ctx: &AdminContext, call: &Call) -> Option<Markup> {
+    pub(crate) fn render_undo(&self, ctx: &AdminContext, call: &Call) -> Option<Html> {
         let can_restore = |change: &SavedChange| {
             change.values.as_ref().is_some_and(|(before, _)| check(&change.key, before).is_ok())
         };

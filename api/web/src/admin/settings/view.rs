@@ -1,6 +1,6 @@
 //! Renders the settings page and the tabs for related pages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::settings::{public_url_path, unreadable};
@@ -51,7 +51,7 @@ impl Tab {
         }
     }
 
-    pub(crate) fn links(self, language: Language) -> Markup {
+    pub(crate) fn links(self, language: Language) -> Html {
         let (first, tabs) = match Self::ACCESS_TABS.contains(&self) {
             true => (Self::Administrators, Self::ACCESS_TABS),
             false => (Self::Settings, Self::SETTINGS_TABS),
@@ -112,7 +112,7 @@ fn field_name(key: &str) -> String {
 }
 
 impl SettingsPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let hint = language.say("Search settings", "Einstellungen durchsuchen");
         let has_focus = self.problems().is_empty() && self.may_write;
         html! {
@@ -147,7 +147,7 @@ impl SettingsPage<'_> {
         spec.chain(others).collect()
     }
 
-    fn error_summary(&self, language: Language) -> Markup {
+    fn error_summary(&self, language: Language) -> Html {
         let problems = self.problems();
         if problems.is_empty() && self.new.2.is_none() {
             return html! {};
@@ -184,7 +184,7 @@ impl SettingsPage<'_> {
     }
 
     /// Renders search results as in-page links, so that unsaved input is preserved.
-    fn search_results(&self, language: Language) -> Markup {
+    fn search_results(&self, language: Language) -> Html {
         let hits = self.matching_keys();
         html! {
             @if self.query.is_empty() {} @else if hits.is_empty() {
@@ -206,7 +206,7 @@ impl SettingsPage<'_> {
         }
     }
 
-    fn table_of_contents(&self, language: Language) -> Markup {
+    fn table_of_contents(&self, language: Language) -> Html {
         html! {
             nav.contents aria-label=(language.say("On this page", "Auf dieser Seite")) {
                 @for (group, _) in self.groups { a href={ "#" (group.id) } { (group.name(language)) } }
@@ -215,7 +215,7 @@ impl SettingsPage<'_> {
         }
     }
 
-    fn fields(&self, language: Language) -> Markup {
+    fn fields(&self, language: Language) -> Html {
         html! {
             fieldset disabled[!self.may_write] {
                 @for (group, rows) in self.groups {
@@ -242,7 +242,7 @@ impl SettingsPage<'_> {
         }
     }
 
-    fn custom_section(&self, language: Language) -> Markup {
+    fn custom_section(&self, language: Language) -> Html {
         let (key, value, problem) = self.new;
         html! {
             section #others {
@@ -276,7 +276,7 @@ fn searchable_text(row: &Row) -> String {
 }
 
 /// Points out an unreadable value or a misspelled key. `stored` is `None` if the value is encrypted.
-fn stored_value_warning(language: Language, key: &str, stored: Option<&str>) -> Markup {
+fn stored_value_warning(language: Language, key: &str, stored: Option<&str>) -> Html {
     let warning = match find(key) {
         _ if key == "selfservice.url" && stored.is_some_and(has_path) => {
             Some(language.localize(&public_url_path().message).to_owned())
@@ -296,14 +296,14 @@ fn stored_value_warning(language: Language, key: &str, stored: Option<&str>) -> 
     html! { @if let Some(warning) = warning { p.problem { (warning) } } }
 }
 
-fn removal_checkbox(language: Language, key: &str) -> Markup {
+fn removal_checkbox(language: Language, key: &str) -> Html {
     html! {
         label.tick { input type="checkbox" name={ "drop:" (key) } value="1"; span { (language.say("Remove", "Entfernen")) } }
     }
 }
 
 impl Row {
-    fn render(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Html {
         let (spec, name) = (self.spec, field_name(&self.key));
         let help = spec.help(language);
         let default = spec.display_value(language, &self.default);
@@ -331,7 +331,7 @@ impl Row {
         }
     }
 
-    fn input(&self, language: Language, name: &str) -> Markup {
+    fn input(&self, language: Language, name: &str) -> Html {
         let description_ids = self.described_by(language, name);
         let invalid = self.problem.as_ref().map(|_| "true");
         let line = |kind: &str, mode: Option<&str>, hint: Option<&str>| {
@@ -389,7 +389,7 @@ impl Row {
 }
 
 impl CustomSetting {
-    fn render(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Html {
         let name = field_name(&self.key);
         let hint = self
             .is_secret
@@ -434,7 +434,7 @@ pub(crate) fn saved_message(language: Language, changes: &[(&str, Option<(String
     }
 }
 
-pub(crate) fn render_undo(language: Language, csrf: &str, saved: &str) -> Markup {
+pub(crate) fn render_undo(language: Language, csrf: &str, saved: &str) -> Html {
     let content = html! {
         (hidden_input("saved", saved))
         button.button.bare name="action" value="undo" { (language.say("Undo", "Rückgängig")) }

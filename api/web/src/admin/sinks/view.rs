@@ -1,6 +1,6 @@
 //! Renders event sinks: syslog servers and webhooks.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::sinks::TestOutcome;
@@ -55,7 +55,7 @@ pub(super) fn clear_parameter(kind: SinkSecret) -> String {
 }
 
 impl SinksPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let has_form = !matches!(self.dialog, Dialog::Closed | Dialog::Tested { .. });
         html! {
             div.work.person.settings {
@@ -83,7 +83,7 @@ impl SinksPage<'_> {
         &self,
         language: Language,
         SinkStatus { name, sink, cursor, lag, framing_in_use }: &SinkStatus,
-    ) -> Markup {
+    ) -> Html {
         let dialog_url = |ask: &str| format!("{PAGE}?ask={ask}&about={}", url_encode(name.as_str()));
         let is_syslog = framing_in_use.is_some();
         let (style, status) = match (sink.is_enabled, &cursor.failure) {
@@ -123,7 +123,7 @@ impl SinksPage<'_> {
         }
     }
 
-    fn render_dialog(&self, language: Language) -> Markup {
+    fn render_dialog(&self, language: Language) -> Html {
         let problem = alert(self.problem);
         let save = language.say("Save", "Speichern");
         let (title, fields, action, verb) = match &self.dialog {
@@ -155,7 +155,7 @@ impl SinksPage<'_> {
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
 
-    fn test_result(&self, language: Language, name: &str, outcome: &TestOutcome) -> Markup {
+    fn test_result(&self, language: Language, name: &str, outcome: &TestOutcome) -> Html {
         let node = self.node;
         let (tone, title, text) = match outcome {
             TestOutcome::Acknowledged => (
@@ -189,7 +189,7 @@ impl SinksPage<'_> {
         Note { tone, title: &title, text, buttons: None }.inline()
     }
 
-    fn fields(&self, language: Language, form: &SinkForm, is_new: bool) -> Markup {
+    fn fields(&self, language: Language, form: &SinkForm, is_new: bool) -> Html {
         let formats = [("json", "JSON"), ("cef", "CEF (Syslog)"), ("splunk", "Splunk HTTP Event Collector")];
         let framings = [
             ("auto", language.say("Automatic", "Automatisch")),
@@ -242,7 +242,7 @@ impl SinksPage<'_> {
         }
     }
 
-    fn secret_field(&self, language: Language, form: &SinkForm, kind: SinkSecret) -> Markup {
+    fn secret_field(&self, language: Language, form: &SinkForm, kind: SinkSecret) -> Html {
         let name = kind.name();
         let (label, help, clear) = match kind {
             SinkSecret::Signing => (
@@ -306,16 +306,16 @@ const fn unconfirmed_advice(language: Language, is_strict: bool) -> &'static str
     }
 }
 
-fn text_field(name: &str, value: &str, label: &str, help: &str) -> Markup {
+fn text_field(name: &str, value: &str, label: &str, help: &str) -> Html {
     field(name, label, help, None, &form::text(name, "text", value))
 }
 
-fn pem_input(name: &str, value: &str) -> Markup {
+fn pem_input(name: &str, value: &str) -> Html {
     html! { textarea.input.code name=(name) id=(name) rows="3" autocomplete="off" spellcheck="false" { (value) } }
 }
 
 /// Renders a newly generated signing secret. This is the only time that the secret is shown.
-pub(super) fn new_secret_page(language: Language, name: &str, secret: &str) -> Markup {
+pub(super) fn new_secret_page(language: Language, name: &str, secret: &str) -> Html {
     let title = &say!(language, "Signing secret for {name}", "Signatur-Secret für {name}");
     let text = language.say(
         "Copy it now. It will not be shown again.",

@@ -1,6 +1,6 @@
 //! Renders the subscription's licensee, usage and expiry. No feature depends on a subscription.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::configuration::subscription_file::Volume;
@@ -25,7 +25,7 @@ pub(crate) struct SubscriptionPage<'a> {
 }
 
 impl SubscriptionPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person.settings {
                 div.head { h1 { (Tab::Subscription.name(language)) } }
@@ -40,7 +40,7 @@ impl SubscriptionPage<'_> {
         }
     }
 
-    fn render_upload_form(&self, language: Language) -> Markup {
+    fn render_upload_form(&self, language: Language) -> Html {
         let title = match self.subscription {
             Some(_) => language.say("Replace the subscription", "Subskription ersetzen"),
             None => language.say("Install a subscription", "Datei einspielen"),
@@ -67,7 +67,7 @@ impl SubscriptionPage<'_> {
         }
     }
 
-    fn removal_dialog(&self, language: Language) -> Markup {
+    fn removal_dialog(&self, language: Language) -> Html {
         let content = html! {
             h2 { (language.say("Remove the subscription?", "Subskription entfernen?")) }
             p.soft { (language.say("No features are affected. To reinstall the subscription, you will need the file.",
@@ -78,7 +78,7 @@ impl SubscriptionPage<'_> {
     }
 }
 
-fn empty_state(language: Language) -> Markup {
+fn empty_state(language: Language) -> Html {
     let note = Note {
         tone: Tone::Success,
         title: language.say("No subscription required", "Keine Subskription erforderlich"),
@@ -92,7 +92,7 @@ fn empty_state(language: Language) -> Markup {
     note.banner()
 }
 
-fn details(language: Language, subscription: &Subscription, now: UnixMillis) -> Markup {
+fn details(language: Language, subscription: &Subscription, now: UnixMillis) -> Html {
     let usage = subscription.volume_usage.map(|usage| usage_text(language, usage));
     let impact = language.say(
         "Logins and enrollment are not affected.",

@@ -1,6 +1,6 @@
 //! Renders the parts of a token file that are invalid, ignored or ambiguous.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::import::notes::{ImportNotes, ImportWarning};
@@ -12,7 +12,7 @@ use crate::components::form::{dropdown, text};
 const MAX_LISTED_ERRORS: usize = 50;
 
 /// Translates a parser error, falling back to English.
-fn reason(language: Language, problem: &ImportProblem) -> Markup {
+fn reason(language: Language, problem: &ImportProblem) -> Html {
     match (language, problem, german_message(problem)) {
         // The API's message names a request parameter, so use this page's label for that option instead.
         (Language::English, ImportProblem::UnknownOwnerWithDomain { login, realm }, _) => html! {
@@ -73,7 +73,7 @@ fn german_message(problem: &ImportProblem) -> Option<String> {
     Some(text.to_owned())
 }
 
-pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)], unlisted: usize) -> Markup {
+pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)], unlisted: usize) -> Html {
     let more = errors.len().saturating_sub(MAX_LISTED_ERRORS) + unlisted;
     html! {
         @if !errors.is_empty() {
@@ -125,7 +125,7 @@ pub(crate) fn file_error(language: Language, error: &ImportError) -> String {
 }
 
 /// Renders the options that settle what a CSV file leaves open.
-pub(crate) fn table_fields(language: Language, columns: &str, delimiter: &str) -> Markup {
+pub(crate) fn table_fields(language: Language, columns: &str, delimiter: &str) -> Html {
     let help = language
         .say("For example: ignore=Batch, ignore=column 7", "Zum Beispiel: ignore=Charge, ignore=column 7");
     let delimiters =
@@ -136,7 +136,7 @@ pub(crate) fn table_fields(language: Language, columns: &str, delimiter: &str) -
     }
 }
 
-pub(super) fn notes(language: Language, notes: &ImportNotes) -> Markup {
+pub(super) fn notes(language: Language, notes: &ImportNotes) -> Html {
     let ignored: Vec<&str> = notes.ignored.iter().map(String::as_str).collect();
     html! {
         @for warning in &notes.warnings { p { b { (warning_text(language, warning)) } } }

@@ -1,6 +1,6 @@
 //! Renders the token import form, preview and result.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_api_http::say;
@@ -62,7 +62,7 @@ pub(crate) struct Import<'a> {
 }
 
 impl Import<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person {
                 div.head {
@@ -86,7 +86,7 @@ impl Import<'_> {
         }
     }
 
-    fn result(&self, language: Language) -> Markup {
+    fn result(&self, language: Language) -> Html {
         html! {
             (alert(self.problem))
             @if self.must_reselect_file && !self.file.is_empty() {
@@ -106,7 +106,7 @@ impl Import<'_> {
         }
     }
 
-    fn summary(&self, language: Language, preview: &Preview) -> Markup {
+    fn summary(&self, language: Language, preview: &Preview) -> Html {
         let Preview { created, replaced, unchanged, line_errors: errors, fingerprint, .. } = preview;
         let (to_import, skipped) =
             (created + replaced, to_u64(errors.len() + preview.notes.unlisted.total()));
@@ -149,7 +149,7 @@ impl Import<'_> {
             .banner()
     }
 
-    fn upload_option_fields(&self, language: Language) -> Markup {
+    fn upload_option_fields(&self, language: Language) -> Html {
         let Self { format, realm, .. } = *self;
         let sent = |name| self.params.text(name).unwrap_or_default();
         let (columns, delimiter, update) = (sent("columns"), sent("delimiter"), sent("update"));
@@ -211,7 +211,7 @@ pub(super) fn to_u64(length: usize) -> u64 {
     u64::try_from(length).unwrap_or(u64::MAX)
 }
 
-fn drop_zone(language: Language) -> Markup {
+fn drop_zone(language: Language) -> Html {
     html! {
         div.drop {
             (Icon::Import)
@@ -227,7 +227,7 @@ fn drop_zone(language: Language) -> Markup {
 }
 
 /// Renders the PSKC password and key fields. They are outside the preview, which never contains secrets.
-fn encryption_fields(language: Language) -> Markup {
+fn encryption_fields(language: Language) -> Html {
     let secret = |name: &str| html! { input.input type="password" name=(name) id=(name) autocomplete="off"; };
     html! {
         div.pair.protection {
@@ -243,7 +243,7 @@ fn encryption_fields(language: Language) -> Markup {
 }
 
 /// Renders the progress bar, which the script updates.
-fn progress(language: Language) -> Markup {
+fn progress(language: Language) -> Html {
     html! {
         div.progress #progress role="status" hidden
             data-words=(language.say("{done} of {total}, about {left} s left", "{done} von {total}, noch etwa {left} s"))
@@ -256,7 +256,7 @@ fn progress(language: Language) -> Markup {
     }
 }
 
-fn advanced_options(language: Language) -> Markup {
+fn advanced_options(language: Language) -> Html {
     let encodings = [
         ("", "Unicode"),
         ("windows-1252", language.say("Windows (ANSI)", "Windows (ANSI)")),
@@ -279,7 +279,7 @@ fn advanced_options(language: Language) -> Markup {
     }
 }
 
-fn samples(language: Language, samples: &[PreviewRow]) -> Markup {
+fn samples(language: Language, samples: &[PreviewRow]) -> Html {
     let codes = |sample: &PreviewRow| {
         let PreviewRow { digits, time_step: step, hash, .. } = sample;
         let digits = digits.map(|digits| say!(language, "{digits} digits", "{digits} Ziffern"));
@@ -333,7 +333,7 @@ pub(crate) struct ImportResult {
 }
 
 impl ImportResult {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let number = |count: u64| language.number(count);
         let imported = self.created + self.replaced;
         let title = match imported {
@@ -405,7 +405,7 @@ mod tests {
             must_reselect_file: false,
             csrf: "c",
         };
-        import.render(language).0
+        import.render(language).into_string()
     }
 
     #[test]
@@ -446,7 +446,7 @@ mod tests {
             skipped: 3,
             ..ImportResult::default()
         };
-        let text = done.render(Language::English).0;
+        let text = done.render(Language::English).into_string();
         for part in ["1 token imported", "2 already existed", "line 4, 9 …", "Unassigned tokens"] {
             assert!(text.contains(part), "{part}: {text}");
         }

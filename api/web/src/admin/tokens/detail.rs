@@ -1,6 +1,6 @@
 //! Renders a token's status, history, settings and actions.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -66,7 +66,7 @@ impl TokenDetail<'_> {
         token_url(self.serial)
     }
 
-    fn dialog_link(&self, class: &str, dialog_name: &str, text: &str) -> Markup {
+    fn dialog_link(&self, class: &str, dialog_name: &str, text: &str) -> Html {
         let back = if self.return_url.is_empty() {
             String::new()
         } else {
@@ -75,16 +75,16 @@ impl TokenDetail<'_> {
         button(class, &format!("{}?ask={dialog_name}{back}", self.url()), None, text)
     }
 
-    fn form(&self, class: &str, content: &Markup) -> Markup {
+    fn form(&self, class: &str, content: &Html) -> Html {
         let body = html! { (hidden_input("back", self.return_url)) (content) };
         Form { action: &self.url(), csrf: self.csrf }.wrap(class, &body)
     }
 
-    fn action_button(&self, class: &str, action: &str, text: &str) -> Markup {
+    fn action_button(&self, class: &str, action: &str, text: &str) -> Html {
         self.form("", &html! { button.button.(class) name="action" value=(action) { (text) } })
     }
 
-    pub(crate) fn pane(&self, language: Language) -> Markup {
+    pub(crate) fn pane(&self, language: Language) -> Html {
         let title = match self.owner {
             Some(owner) => owner.name.as_str(),
             None => language.say("Unassigned token", "Token ohne Besitzer"),
@@ -120,7 +120,7 @@ impl TokenDetail<'_> {
     }
 
     /// Renders the token's current problem and the action that fixes it.
-    fn status_note(&self, language: Language) -> Markup {
+    fn status_note(&self, language: Language) -> Html {
         let TokenPermissions { may_reset: reset, enable, .. } = self.permissions;
         let state = self.state.text(language);
         let (text, buttons) = match self.state {
@@ -188,7 +188,7 @@ impl TokenDetail<'_> {
         }
     }
 
-    fn recent_activity(&self, language: Language) -> Markup {
+    fn recent_activity(&self, language: Language) -> Html {
         html! {
             section {
                 h3 {
@@ -203,7 +203,7 @@ impl TokenDetail<'_> {
         }
     }
 
-    fn properties(&self, language: Language) -> Markup {
+    fn properties(&self, language: Language) -> Html {
         let Settings { description, realms, digits, max_fail_count, step, target, valid_until, .. } =
             self.settings;
         let codes = match step {
@@ -233,7 +233,7 @@ impl TokenDetail<'_> {
         }
     }
 
-    fn render_buttons(&self, language: Language) -> Markup {
+    fn render_buttons(&self, language: Language) -> Html {
         let TokenPermissions {
             edit,
             set_pin,
@@ -262,10 +262,10 @@ impl TokenDetail<'_> {
         }
     }
 
-    fn render_dialog(&self, language: Language) -> Markup {
+    fn render_dialog(&self, language: Language) -> Html {
         let back = if self.return_url.is_empty() { self.url() } else { self.return_url.to_owned() };
         let dialog_form =
-            |title: &str, text: &str, fields: &Markup, (class, action, verb): (&str, &str, &str)| {
+            |title: &str, text: &str, fields: &Html, (class, action, verb): (&str, &str, &str)| {
                 self.form(
                     "question",
                     &html! {
@@ -345,7 +345,7 @@ impl TokenDetail<'_> {
         self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())).collect()
     }
 
-    fn fields(&self, language: Language) -> Markup {
+    fn fields(&self, language: Language) -> Html {
         let settings = self.settings;
         let number = |name: &str, label: &str, help: &str, value: &str| {
             field(name, label, help, None, &text(name, "number", value))

@@ -1,6 +1,6 @@
 //! `/manage/tokens`: the token list and detail pane.
 
-use maud::Markup;
+use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
@@ -196,7 +196,7 @@ impl Search {
         }
     }
 
-    fn page(&self, call: &Call, ctx: &AdminContext, pane: Option<&Markup>, open: &str) -> Reply {
+    fn page(&self, call: &Call, ctx: &AdminContext, pane: Option<&Html>, open: &str) -> Reply {
         let language = ctx.language;
         let content = TokensPage {
             query: &self.query,

@@ -1,6 +1,6 @@
 //! The page shown after an enrollment link has been created.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -13,7 +13,7 @@ pub(crate) fn link_page(
     sent_to: Option<&str>,
     until: &Timestamp,
     back: &str,
-) -> Markup {
+) -> Html {
     html! {
         div.work.person {
             @if let Some(address) = sent_to {

@@ -1,6 +1,6 @@
 //! Renders the token list.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
@@ -90,7 +90,7 @@ pub(crate) struct TokensPage<'a> {
     pub(crate) csrf: &'a str,
 }
 
-pub(crate) fn unreachable_note(language: Language, resolvers: &[String]) -> Markup {
+pub(crate) fn unreachable_note(language: Language, resolvers: &[String]) -> Html {
     html! {
         @for resolver in resolvers {
             p.soft.small {
@@ -101,7 +101,7 @@ pub(crate) fn unreachable_note(language: Language, resolvers: &[String]) -> Mark
     }
 }
 
-pub(crate) fn add_resolver_prompt(language: Language) -> Markup {
+pub(crate) fn add_resolver_prompt(language: Language) -> Html {
     html! {
         p.soft { (language.say("Add a resolver to connect your user directory, then enroll a token.",
             "Binden Sie Ihre Benutzer über einen Resolver an und rollen Sie dann ein Token aus.")) }
@@ -115,7 +115,7 @@ impl TokensPage<'_> {
         format!("/manage/tokens?q={query}&show={}", filter.code)
     }
 
-    pub(crate) fn render(&self, language: Language, pane: Option<&Markup>) -> Markup {
+    pub(crate) fn render(&self, language: Language, pane: Option<&Html>) -> Html {
         html! {
             div.with-pane {
                 div.work {
@@ -144,7 +144,7 @@ impl TokensPage<'_> {
         }
     }
 
-    fn filter_chips(&self, language: Language) -> Markup {
+    fn filter_chips(&self, language: Language) -> Html {
         html! {
             nav.chips aria-label=(language.say("Filter", "Filter")) {
                 @for (filter, count) in Filter::ALL.into_iter().zip(self.counts) {
@@ -159,7 +159,7 @@ impl TokensPage<'_> {
         }
     }
 
-    fn user_list(&self, language: Language) -> Markup {
+    fn user_list(&self, language: Language) -> Html {
         html! {
             @if !self.users.is_empty() {
                 ul.people aria-label=(language.say("Users", "Benutzer")) {
@@ -184,7 +184,7 @@ impl TokensPage<'_> {
         }
     }
 
-    fn list(&self, language: Language) -> Markup {
+    fn list(&self, language: Language) -> Html {
         html! {
             form.list #list method="post" action="/manage/tokens" {
                 (hidden_input("csrf_token", self.csrf))
@@ -209,7 +209,7 @@ impl TokensPage<'_> {
         }
     }
 
-    fn leaver_links(&self, language: Language) -> Markup {
+    fn leaver_links(&self, language: Language) -> Html {
         html! {
             @if !self.rows.is_empty() {
                 p.soft.small {
@@ -226,7 +226,7 @@ impl TokensPage<'_> {
     }
 
     /// Explains why the "Last login" column is missing.
-    fn last_login_hint(&self, language: Language) -> Markup {
+    fn last_login_hint(&self, language: Language) -> Html {
         html! {
             @if !self.records_last_login && !self.rows.is_empty() {
                 p.soft.small {
@@ -237,7 +237,7 @@ impl TokensPage<'_> {
         }
     }
 
-    fn empty_state(&self, language: Language) -> Markup {
+    fn empty_state(&self, language: Language) -> Html {
         html! {
             div.empty {
                 @if self.query.is_empty() && self.filter.group.is_none() {
@@ -265,7 +265,7 @@ impl TokensPage<'_> {
         }
     }
 
-    fn table(&self, language: Language) -> Markup {
+    fn table(&self, language: Language) -> Html {
         html! {
             table.table.tokens {
                 caption.hidden { (language.say("Tokens, locked ones first", "Token, gesperrte zuerst")) }
@@ -284,7 +284,7 @@ impl TokensPage<'_> {
         }
     }
 
-    fn row(&self, language: Language, row: &TokenRow) -> Markup {
+    fn row(&self, language: Language, row: &TokenRow) -> Html {
         let (serial, owner) = (row.serial.as_str(), owner(language, row));
         let select = say!(language, "Select {serial}", "{serial} auswählen");
         let (name, realm) = match &owner {
@@ -306,7 +306,7 @@ impl TokensPage<'_> {
     }
 
     /// Renders the bulk actions, which appear once a token is selected.
-    fn bulk_actions(&self, language: Language) -> Markup {
+    fn bulk_actions(&self, language: Language) -> Html {
         let action_button = |allowed: bool, action: &str, text: &str| {
             html! { @if allowed { button.button form="list" name="action" value=(action) { (text) } } }
         };
@@ -338,7 +338,7 @@ pub(crate) fn search(
     address: &str,
     (query, has_focus): (&str, bool),
     hint: &str,
-) -> Markup {
+) -> Html {
     html! {
         form.filters role="search" action=(address) data-live="found" {
             div.search {

@@ -1,6 +1,6 @@
 //! Renders the list of recent token changes.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::undo::filter::UndoFilter;
@@ -57,7 +57,7 @@ pub(super) fn token_count(language: Language, count: u64) -> String {
     }
 }
 
-pub(super) fn describe(language: Language, summary: &OperationSummary) -> Markup {
+pub(super) fn describe(language: Language, summary: &OperationSummary) -> Html {
     html! {
         div {
             p { strong {
@@ -78,7 +78,7 @@ pub(super) struct ListPage<'a> {
 }
 
 impl ListPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let list = self.list;
         let listed: u64 = list.operations.iter().map(|summary| summary.changes).sum();
         let (shown, total) = (language.number(listed), language.number(list.changes));
@@ -104,7 +104,7 @@ impl ListPage<'_> {
         }
     }
 
-    fn retention(&self, language: Language) -> Markup {
+    fn retention(&self, language: Language) -> Html {
         let period = match self.list.retention_days {
             1 => language.say("one day", "einen Tag").to_owned(),
             days => say!(language, "{days} days", "{days} Tage"),
@@ -127,7 +127,7 @@ impl ListPage<'_> {
         Note { tone: Tone::Warn, title, text, buttons: None }.inline()
     }
 
-    fn search_form(&self, language: Language) -> Markup {
+    fn search_form(&self, language: Language) -> Html {
         let filter = self.filter;
         let input = |name, label, kind, value: &str| field(name, label, "", None, &text(name, kind, value));
         let time = |at: Option<UnixMillis>| at.map(|at| at.format("%FT%H:%M")).unwrap_or_default();
@@ -152,7 +152,7 @@ impl ListPage<'_> {
         }
     }
 
-    fn row(&self, language: Language, summary: &OperationSummary) -> Markup {
+    fn row(&self, language: Language, summary: &OperationSummary) -> Html {
         let filter = UndoFilter {
             operation: Some(summary.operation.id.to_string()),
             administrator: Some(summary.operation.actor.to_string()),

@@ -1,6 +1,6 @@
 //! Renders the preview and the result of a restore, and the confirmation of a purge.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::undo::filter::UndoFilter;
@@ -16,7 +16,7 @@ use crate::layout::Section;
 
 const LISTED_TOKENS_MAX: usize = 100;
 
-fn page(language: Language, heading: &str, content: &Markup) -> Markup {
+fn page(language: Language, heading: &str, content: &Html) -> Html {
     let parents = [("/manage/tokens", Section::Tokens.name(language)), ("/manage/undo", title(language))];
     html! { div.work.undo { div { (breadcrumbs(&parents, "")) h1 { (heading) } } (content) } }
 }
@@ -30,7 +30,7 @@ pub(super) struct PreviewPage<'a> {
 }
 
 impl PreviewPage<'_> {
-    pub(super) fn render(&self, language: Language, heading: &str) -> Markup {
+    pub(super) fn render(&self, language: Language, heading: &str) -> Html {
         if self.batch.tokens.is_empty() {
             let title = language.say("Nothing to undo", "Nichts rückgängig zu machen");
             let text = language.say(
@@ -81,7 +81,7 @@ impl Report {
         self.first_skipped.truncate(LISTED_TOKENS_MAX);
     }
 
-    pub(super) fn render(&self, language: Language, heading: &str) -> Markup {
+    pub(super) fn render(&self, language: Language, heading: &str) -> Html {
         let [restored, skipped] = [self.restored, self.skipped].map(|count| token_count(language, count));
         let note = Note {
             tone: if self.skipped == 0 { Tone::Success } else { Tone::Warn },
@@ -102,7 +102,7 @@ impl Report {
     }
 }
 
-fn invitations_note(language: Language, count: u64) -> Markup {
+fn invitations_note(language: Language, count: u64) -> Html {
     let count = language.number(count);
     Note {
         tone: Tone::Warn,
@@ -125,7 +125,7 @@ fn invitations_note(language: Language, count: u64) -> Markup {
     .inline()
 }
 
-pub(super) fn purge_dialog(language: Language, serial: &str, csrf: &str) -> Markup {
+pub(super) fn purge_dialog(language: Language, serial: &str, csrf: &str) -> Html {
     let form = html! {
         p { (language.say("The token with this serial and all kept copies are deleted. This cannot be undone. Existing backups still contain it.",
             "Das Token mit dieser Seriennummer und alle Kopien werden gelöscht. Das lässt sich nicht rückgängig machen. Vorhandene Backups enthalten es weiterhin.")) }
@@ -136,7 +136,7 @@ pub(super) fn purge_dialog(language: Language, serial: &str, csrf: &str) -> Mark
     page(language, &heading, &Form { action: "/manage/undo/purge", csrf }.wrap("card stack", &form))
 }
 
-fn token_list(language: Language, tokens: &[TokenOutcome]) -> Markup {
+fn token_list(language: Language, tokens: &[TokenOutcome]) -> Html {
     html! {
         ul.card.lines {
             @for token in tokens {

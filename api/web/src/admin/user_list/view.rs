@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::rollout::status::UserStatus;
@@ -58,7 +58,7 @@ fn status_label(language: Language, status: UserStatus) -> (StatusStyle, &'stati
 }
 
 /// Warns about each resolver whose users are missing.
-pub(crate) fn resolver_warnings(language: Language, found: &UserStatusPage) -> Markup {
+pub(crate) fn resolver_warnings(language: Language, found: &UserStatusPage) -> Html {
     let title = language.say("Some users are missing", "Es fehlen Benutzer");
     let warning = |text: String| Note { tone: Tone::Warn, title, text: &text, buttons: None }.inline();
     html! {
@@ -75,7 +75,7 @@ pub(crate) fn resolver_warnings(language: Language, found: &UserStatusPage) -> M
 }
 
 impl UsersPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         html! {
             div.work.users {
                 div.head {
@@ -96,7 +96,7 @@ impl UsersPage<'_> {
         }
     }
 
-    fn filter_form(&self, language: Language) -> Markup {
+    fn filter_form(&self, language: Language) -> Html {
         let UserFilter { realm, group, search } = self.filter;
         // With several realms, always show the filters: choosing another realm does not reload this form, and that
         // realm may have groups.
@@ -125,7 +125,7 @@ impl UsersPage<'_> {
         }
     }
 
-    fn results(&self, language: Language) -> Markup {
+    fn results(&self, language: Language) -> Html {
         let url = list_url(self.filter, self.status);
         html! {
             // These inputs belong to the filter form, but are rendered here because they change with the results.
@@ -161,7 +161,7 @@ impl UsersPage<'_> {
         }
     }
 
-    fn status_chips(&self, language: Language) -> Markup {
+    fn status_chips(&self, language: Language) -> Html {
         html! {
             nav.chips aria-label="Status" {
                 @for status in [None].into_iter().chain(UserStatus::ALL.map(Some)) {
@@ -177,7 +177,7 @@ impl UsersPage<'_> {
         }
     }
 
-    fn table(&self, language: Language) -> Markup {
+    fn table(&self, language: Language) -> Html {
         html! {
             table.table {
                 thead {
@@ -195,7 +195,7 @@ impl UsersPage<'_> {
         }
     }
 
-    fn row(&self, language: Language, row: &UserRow) -> Markup {
+    fn row(&self, language: Language, row: &UserRow) -> Html {
         let user = &row.user;
         let labels = row
             .tokens

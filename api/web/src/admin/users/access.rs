@@ -1,6 +1,6 @@
 //! The part of a user's page about groups and applications.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -43,7 +43,7 @@ impl<T> Lookup<T> {
         }
     }
 
-    fn section(&self, language: Language, heading: &str, list: impl FnOnce(&[T]) -> Markup) -> Markup {
+    fn section(&self, language: Language, heading: &str, list: impl FnOnce(&[T]) -> Html) -> Html {
         let content = match self {
             Self::Omitted => return html! {},
             Self::Unknown => {
@@ -151,19 +151,19 @@ impl Access {
         })
     }
 
-    pub(super) fn render_groups(&self, language: Language) -> Markup {
+    pub(super) fn render_groups(&self, language: Language) -> Html {
         self.groups.section(language, language.say("Groups", "Gruppen"), |groups| {
             html! { p { (groups.join(", ")) } }
         })
     }
 
-    pub(super) fn render_applications(&self, language: Language) -> Markup {
+    pub(super) fn render_applications(&self, language: Language) -> Html {
         self.applications.section(language, language.say("Applications", "Anwendungen"), |applications| {
             html! { ul.card.lines { @for access in applications { (self.application(language, access)) } } }
         })
     }
 
-    fn application(&self, language: Language, access: &ApplicationAccess) -> Markup {
+    fn application(&self, language: Language, access: &ApplicationAccess) -> Html {
         let (style, english, german) = match &access.outcome {
             Outcome::Accepted(acceptance) if acceptance.factors < 2 => {
                 (StatusStyle::Warn, "Allowed", "Erlaubt")

@@ -1,6 +1,6 @@
 //! The banner on a user's page that says whether the user can log in and, if not, why and how to fix it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
@@ -13,7 +13,7 @@ use crate::components::token::State;
 use crate::components::{Form, Note, Tone, button, hidden_input};
 
 impl UserPage<'_> {
-    pub(crate) fn diagnosis(&self, language: Language) -> Markup {
+    pub(crate) fn diagnosis(&self, language: Language) -> Html {
         if self.reason != DiagnosisReason::Ready
             || self.password_problem.is_some()
             || !self.protection.tokens.iter().any(|token| token.is_locked)
@@ -84,7 +84,7 @@ impl UserPage<'_> {
         }
     }
 
-    fn reason_banner(&self, language: Language) -> Markup {
+    fn reason_banner(&self, language: Language) -> Html {
         let (tone, title) = self.headline(language);
         let headline = self.access.headline(language, self.short_name, tone != Tone::Error);
         let is_pending = matches!(self.reason, DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired);
@@ -115,7 +115,7 @@ impl UserPage<'_> {
         Note { tone, title: &title, text: &text, buttons: Some(buttons) }.banner()
     }
 
-    fn resend_button(&self, language: Language, kind: TokenType) -> Markup {
+    fn resend_button(&self, language: Language, kind: TokenType) -> Html {
         let content = html! {
             (hidden_input("user", self.login)) (hidden_input("realm", self.realm)) (hidden_input("type", kind.name()))
             button.button.main name="action" value="invite" { (language.say("Send a new link", "Neuen Link senden")) }
@@ -303,7 +303,7 @@ impl UserPage<'_> {
         language.say(english, german).to_owned()
     }
 
-    fn suggested_fix(&self, language: Language) -> Markup {
+    fn suggested_fix(&self, language: Language) -> Html {
         let TokenPermissions { may_reset: reset, enable, edit, try_code, resync, set_pin, enroll, .. } =
             self.permissions;
         let first_token = self.tokens.iter().find(|item| item.state != State::Lost);

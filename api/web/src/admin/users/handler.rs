@@ -1,6 +1,6 @@
 //! Handles the user page with its login diagnosis.
 
-use maud::Markup;
+use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
@@ -118,7 +118,7 @@ fn contact_lines(fields: [&str; 4]) -> Vec<String> {
     lines.iter().filter(|text| !is_redundant(text)).map(|text| (*text).to_owned()).collect()
 }
 
-fn page_or_dialog(call: &Call, language: Language, page: &UserPage<'_>) -> Markup {
+fn page_or_dialog(call: &Call, language: Language, page: &UserPage<'_>) -> Html {
     let configuration = call.shared.node.configuration();
     match call.params.text("ask") {
         Some("block") => page.disable_dialog(language, configuration.settings.undo_days()),

@@ -1,6 +1,6 @@
 //! The part of a user's page about familiar networks and failures from elsewhere.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::protection::status::ProtectionStatus;
@@ -8,11 +8,7 @@ use tessera_core::decide::protection::status::ProtectionStatus;
 use crate::components::Timestamp;
 
 /// `lock_ends` has one entry for each of `status.tokens`.
-pub(super) fn render(
-    language: Language,
-    status: &ProtectionStatus,
-    lock_ends: &[Option<Timestamp>],
-) -> Markup {
+pub(super) fn render(language: Language, status: &ProtectionStatus, lock_ends: &[Option<Timestamp>]) -> Html {
     let networks: Vec<String> = status.familiar_networks.iter().map(ToString::to_string).collect();
     html! {
         @if !networks.is_empty() {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::person::{explanation, match_label, state_label};
@@ -15,7 +15,7 @@ use crate::components::form::dialog_buttons;
 use crate::components::status::StatusStyle;
 
 impl UserPage<'_> {
-    pub(super) fn state(&self, language: Language) -> Markup {
+    pub(super) fn state(&self, language: Language) -> Html {
         let Some(person) = self.person else { return html! {} };
         let style = match person.state() {
             PersonState::Enrolled => StatusStyle::Healthy,
@@ -41,7 +41,7 @@ impl UserPage<'_> {
         self.person.is_some_and(|person| person.state() == PersonState::Blocked)
     }
 
-    pub(super) fn block_button(&self, language: Language) -> Markup {
+    pub(super) fn block_button(&self, language: Language) -> Html {
         html! {
             @if !self.is_blocked() && self.realm != ADMIN_REALM {
                 (button("", &format!("{}?ask=block-user", self.url()), None, language.say("Block…", "Blockieren…")))
@@ -50,7 +50,7 @@ impl UserPage<'_> {
     }
 
     /// Offers to lift a block, or to resume the tokens of a user who has returned or was renamed.
-    pub(super) fn unblock_button(&self, language: Language) -> Markup {
+    pub(super) fn unblock_button(&self, language: Language) -> Html {
         let suspended = self.person.into_iter().flat_map(|person| &person.suspended);
         let logins: BTreeSet<_> =
             suspended.filter(|(_, found)| found.may_resume).map(|(_, found)| &found.login).collect();
@@ -66,7 +66,7 @@ impl UserPage<'_> {
     }
 
     /// `other_realms` share a resolver with this one.
-    pub(super) fn block_dialog(&self, language: Language, other_realms: &[String]) -> Markup {
+    pub(super) fn block_dialog(&self, language: Language, other_realms: &[String]) -> Html {
         let content = html! {
             p { (say!(language, "{0} can no longer log in to realm {1}, with or without a token, or sign in as an administrator. The tokens stay as they are.",
                 "{0} kann sich danach weder mit noch ohne Token im Realm {1} oder als Administrator anmelden. Die Token bleiben unverändert.", self.short_name, self.realm)) }

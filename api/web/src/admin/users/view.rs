@@ -1,6 +1,6 @@
 //! Renders the user page.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::{DiagnosisReason, OpenInvitation};
@@ -90,11 +90,11 @@ impl UserPage<'_> {
         Form { action: "", csrf: self.csrf }
     }
 
-    pub(super) fn action_button(&self, class: &str, action: &str, text: &str) -> Markup {
+    pub(super) fn action_button(&self, class: &str, action: &str, text: &str) -> Html {
         self.form().button(class, "action", action, text)
     }
 
-    fn token_action_button(&self, item: &UserToken, action: &str, text: &str) -> Markup {
+    fn token_action_button(&self, item: &UserToken, action: &str, text: &str) -> Html {
         let content = html! {
             (hidden_input("back", &self.url()))
             button.button name="action" value=(action) { (text) }
@@ -103,7 +103,7 @@ impl UserPage<'_> {
     }
 
     /// Links to a token dialog that returns to this page.
-    pub(super) fn dialog_link(&self, class: &str, item: &UserToken, dialog_name: &str, text: &str) -> Markup {
+    pub(super) fn dialog_link(&self, class: &str, item: &UserToken, dialog_name: &str, text: &str) -> Html {
         button(
             class,
             &format!("{}?ask={dialog_name}&back={}", item.address, url_encode(&self.url())),
@@ -112,7 +112,7 @@ impl UserPage<'_> {
         )
     }
 
-    pub(super) fn new_token_button(&self, class: &str, language: Language) -> Markup {
+    pub(super) fn new_token_button(&self, class: &str, language: Language) -> Html {
         let user = url_encode(&format!("{}@{}", self.login, self.realm));
         button(
             class,
@@ -122,7 +122,7 @@ impl UserPage<'_> {
         )
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let events = format!("/manage/audit?q={}", url_encode(self.login));
         html! {
             div.work.person {
@@ -150,7 +150,7 @@ impl UserPage<'_> {
     }
 
     /// Asks before disabling all of the user's tokens.
-    pub(crate) fn disable_dialog(&self, language: Language, undo_days: u32) -> Markup {
+    pub(crate) fn disable_dialog(&self, language: Language, undo_days: u32) -> Html {
         let content = html! {
             p {
                 (say!(language, "{0} can no longer log in with a token, and is signed out. ",
@@ -172,7 +172,7 @@ impl UserPage<'_> {
         }
     }
 
-    fn header(&self, language: Language) -> Markup {
+    fn header(&self, language: Language) -> Html {
         let TokenPermissions { enroll, disable, report_lost: lost, set_pin, .. } = self.permissions;
         let show_enroll = self.reason != DiagnosisReason::NoToken;
         let is_known = !matches!(self.reason, DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser);
@@ -197,7 +197,7 @@ impl UserPage<'_> {
         }
     }
 
-    fn tokens(&self, language: Language) -> Markup {
+    fn tokens(&self, language: Language) -> Html {
         html! {
             section {
                 div.head { h2 { (language.say("Tokens", "Token")) } }
@@ -212,7 +212,7 @@ impl UserPage<'_> {
         }
     }
 
-    fn token(&self, language: Language, item: &UserToken) -> Markup {
+    fn token(&self, language: Language, item: &UserToken) -> Html {
         let is_unnamed = item.description.is_empty() || item.description == DEFAULT_DESCRIPTION;
         let name = if is_unnamed { item.kind.name(language) } else { &item.description };
         let back = url_encode(&self.url());
@@ -234,7 +234,7 @@ impl UserPage<'_> {
         }
     }
 
-    fn render_rules(&self, language: Language) -> Markup {
+    fn render_rules(&self, language: Language) -> Html {
         let Some(rules) = self.rules else { return html! {} };
         let section = html! {
             section {

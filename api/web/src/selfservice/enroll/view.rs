@@ -1,6 +1,6 @@
 //! Renders the pages for choosing and setting up a sign-in method.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
 use crate::components::{Icon, field};
@@ -78,7 +78,7 @@ fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static 
     (icon, (viewer.say(name, name_de), viewer.say(hint, hint_de)))
 }
 
-pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Markup {
+pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Html {
     html! {
         @if !codes.is_empty() {
             ul.offers.block {

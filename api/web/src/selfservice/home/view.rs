@@ -1,6 +1,6 @@
 //! Renders the portal's home page: account status, sign-in methods and troubleshooting links.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::say;
 use tessera_core::record::TokenType;
 
@@ -17,7 +17,7 @@ const LOW_CODES_THRESHOLD: usize = 2;
 pub(crate) struct Home<'a> {
     pub(crate) name: &'a str,
     pub(crate) methods: &'a [TokenCard],
-    pub(crate) next_steps: &'a Markup,
+    pub(crate) next_steps: &'a Html,
     pub(crate) enrollable_types: &'a [&'a str],
     pub(crate) may_block: bool,
     /// The user's phone tokens, which can be replaced when switching to a new phone.
@@ -45,7 +45,7 @@ impl Home<'_> {
                 }
             }
             (self.next_steps)
-            @if !links.0.is_empty() { section.block { h2 { (viewer.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (links) } } }
+            @if !links.clone().into_string().is_empty() { section.block { h2 { (viewer.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (links) } } }
         };
         PortalPage::new(Layout::Home, &title, lead, body)
     }
@@ -83,7 +83,7 @@ impl Home<'_> {
         }
     }
 
-    fn few_codes_left_warning(&self, viewer: Viewer<'_>) -> Markup {
+    fn few_codes_left_warning(&self, viewer: Viewer<'_>) -> Html {
         let is_running_low = self
             .methods
             .iter()
@@ -101,7 +101,7 @@ impl Home<'_> {
         html! { @if is_running_low { div.block { (note.inline()) } } }
     }
 
-    fn help_links(&self, viewer: Viewer<'_>) -> Markup {
+    fn help_links(&self, viewer: Viewer<'_>) -> Html {
         let label = |name: [&'static str; 2], hint: [&'static str; 2]| {
             (viewer.say(name[0], name[1]), viewer.say(hint[0], hint[1]))
         };
@@ -139,7 +139,7 @@ impl Home<'_> {
     }
 }
 
-fn buttons(viewer: Viewer<'_>, method: &TokenCard) -> Markup {
+fn buttons(viewer: Viewer<'_>, method: &TokenCard) -> Html {
     let name = method.name(viewer.language);
     let verb = if method.state == State::Unpaired {
         viewer.say("Finish", "Abschließen")

@@ -1,6 +1,6 @@
 //! Renders the second-factor form: a code, a passkey or approval on a phone.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
@@ -66,7 +66,7 @@ pub(crate) struct FactorForm {
 }
 
 impl FactorForm {
-    pub(crate) fn render(&self, viewer: Viewer<'_>, button: &str) -> Markup {
+    pub(crate) fn render(&self, viewer: Viewer<'_>, button: &str) -> Html {
         let (mut wait, mut get_options, mut create_options, mut action) = (None, None, None, "answer");
         // An administrator's proof must stay out of URLs, so the script posts the form to ask.
         let is_admin = matches!(viewer.flow, Flow::Admin { .. });
@@ -97,7 +97,7 @@ impl FactorForm {
         }
     }
 
-    fn fields(&self, viewer: Viewer<'_>, class: &str) -> Markup {
+    fn fields(&self, viewer: Viewer<'_>, class: &str) -> Html {
         let wide_button = |text: &str| html! { button.button.wide.(class) { (text) } };
         html! {
             @match &self.input {
@@ -145,7 +145,7 @@ impl FactorForm {
         }
     }
 
-    fn code(&self, viewer: Viewer<'_>, digits: u32, class: &str) -> Markup {
+    fn code(&self, viewer: Viewer<'_>, digits: u32, class: &str) -> Html {
         let name = &self.name;
         // On a phone, autofocus would scroll the QR code out of view.
         let has_focus = !self.completes_enrollment;
@@ -166,12 +166,12 @@ impl FactorForm {
     }
 }
 
-fn secret_field(label: &str, hint: &str) -> Markup {
+fn secret_field(label: &str, hint: &str) -> Html {
     let input = html! { input.input #otp type="password" name="otp" autocomplete="off" aria-describedby="otp-help" required autofocus; };
     field("otp", label, hint, None, &input)
 }
 
-pub(crate) fn passkey_errors(viewer: Viewer<'_>) -> Markup {
+pub(crate) fn passkey_errors(viewer: Viewer<'_>) -> Html {
     let wrong_domain = viewer.say(
         "Passkeys do not work at this address. Contact your help desk.",
         "Unter dieser Adresse funktionieren keine Passkeys. Wenden Sie sich an Ihren Helpdesk.",

@@ -1,6 +1,6 @@
 //! Renders a sign-in method and its actions.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -60,7 +60,7 @@ impl TokenCard {
         if self.description.is_empty() { label.to_owned() } else { format!("{label} ({name})") }
     }
 
-    pub(crate) fn list_item(&self, viewer: Viewer<'_>, buttons: &Markup) -> Markup {
+    pub(crate) fn list_item(&self, viewer: Viewer<'_>, buttons: &Html) -> Html {
         let language = viewer.language;
         html! {
             li.way {

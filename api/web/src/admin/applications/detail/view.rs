@@ -1,6 +1,6 @@
 //! Renders an application's rules, connection and recent logins.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
@@ -33,7 +33,7 @@ pub(super) struct DetailPage<'a> {
 }
 
 impl DetailPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let Self { call, ctx, entry, .. } = *self;
         let (name, record) = (entry.application.name.as_str(), &entry.application.record);
         let connection = Connection { call, ctx, entry };
@@ -80,7 +80,7 @@ impl DetailPage<'_> {
         }
     }
 
-    fn status(&self, language: Language, status: &ApplicationStatus) -> Markup {
+    fn status(&self, language: Language, status: &ApplicationStatus) -> Html {
         let record = with_current_names(&self.entry.application.record, &status.warnings);
         let invite = |group: &str, label: String| {
             let address = format!(
@@ -113,7 +113,7 @@ impl DetailPage<'_> {
         }
     }
 
-    fn policies(&self, language: Language) -> Markup {
+    fn policies(&self, language: Language) -> Html {
         let found = &self.entry.policies;
         html! {
             @if !found.is_empty() {
@@ -137,7 +137,7 @@ impl DetailPage<'_> {
     }
 
     /// A device with a wrong secret or address leaves no login to show.
-    fn dropped_packets(&self, language: Language) -> Markup {
+    fn dropped_packets(&self, language: Language) -> Html {
         let is_radius = !self.entry.radius_clients.is_empty();
         html! {
             @if is_radius && !self.call.shared.metrics.drop_tracker.recent(self.ctx.now).is_empty() {
@@ -149,7 +149,7 @@ impl DetailPage<'_> {
         }
     }
 
-    fn login_table(&self, language: Language, rows: &[CheckedAuditRow]) -> Markup {
+    fn login_table(&self, language: Language, rows: &[CheckedAuditRow]) -> Html {
         if rows.is_empty() {
             return html! { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } };
         }

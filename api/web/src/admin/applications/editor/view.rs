@@ -1,6 +1,6 @@
 //! Renders the form. Its fields are named after the parameters of `/system/setApplication`.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::configuration::application::is_second_factor;
@@ -47,7 +47,7 @@ impl Editor<'_> {
         }
     }
 
-    pub(super) fn render(&self) -> Markup {
+    pub(super) fn render(&self) -> Html {
         let (draft, language) = (&self.draft, self.language);
         let has_rules = draft.kind != ApplicationKind::Linotp || !draft.is_connected();
         if has_rules && self.realms.is_empty() {
@@ -94,11 +94,11 @@ impl Editor<'_> {
         Form { action: &page, csrf: self.csrf }.wrap("question", &content)
     }
 
-    fn save_button(&self) -> Markup {
+    fn save_button(&self) -> Html {
         html! { button.button.main name="action" value="save" { (self.language.say("Save", "Speichern")) } }
     }
 
-    fn feedback(&self) -> Markup {
+    fn feedback(&self) -> Html {
         let language = self.language;
         html! {
             @match &self.feedback {
@@ -111,7 +111,7 @@ impl Editor<'_> {
         }
     }
 
-    fn connection(&self) -> Markup {
+    fn connection(&self) -> Html {
         let (draft, language) = (&self.draft, self.language);
         let kinds = ApplicationKind::ALL.map(|kind| (kind.name(), kind_label(language, kind)));
         html! {
@@ -139,7 +139,7 @@ impl Editor<'_> {
         }
     }
 
-    fn users(&self) -> Markup {
+    fn users(&self) -> Html {
         let (draft, language) = (&self.draft, self.language);
         let realms: Vec<_> = self.realms.iter().map(|realm| (*realm, *realm)).collect();
         html! {
@@ -157,7 +157,7 @@ impl Editor<'_> {
         }
     }
 
-    fn first_factor(&self) -> Markup {
+    fn first_factor(&self) -> Html {
         let language = self.language;
         let label = |factor| match factor {
             FirstFactor::Password => language.say("Directory password", "Passwort aus dem Verzeichnis"),
@@ -176,7 +176,7 @@ impl Editor<'_> {
         }
     }
 
-    fn otp_prompt(&self) -> Markup {
+    fn otp_prompt(&self) -> Html {
         let language = self.language;
         let options = [
             ("0", language.say("Typed after the first factor", "Direkt nach dem ersten Faktor")),
@@ -192,7 +192,7 @@ impl Editor<'_> {
         )
     }
 
-    fn further_rules(&self) -> Markup {
+    fn further_rules(&self) -> Html {
         let (draft, language) = (&self.draft, self.language);
         // The chosen methods come first, so that saving keeps their order.
         let offered = TokenType::ALL.iter().filter(|method| {

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::say;
@@ -33,7 +33,7 @@ pub(super) struct ListPage<'a> {
 }
 
 impl ListPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person.settings.application {
                 div.head {
@@ -51,7 +51,7 @@ impl ListPage<'_> {
                 } @else {
                     section #applications {
                         ul.card.items { @for entry in &self.list { (self.row(language, &entry.application)) } }
-                        (self.statuses.render(language, |_| Markup::default()))
+                        (self.statuses.render(language, |_| Html::default()))
                     }
                 }
                 (self.other_clients(language))
@@ -60,7 +60,7 @@ impl ListPage<'_> {
         }
     }
 
-    fn row(&self, language: Language, Application { name, record, .. }: &Application) -> Markup {
+    fn row(&self, language: Language, Application { name, record, .. }: &Application) -> Html {
         let status = self.statuses.ready().and_then(|statuses| statuses.get(name));
         html! {
             li {
@@ -78,7 +78,7 @@ impl ListPage<'_> {
         }
     }
 
-    fn other_clients(&self, language: Language) -> Markup {
+    fn other_clients(&self, language: Language) -> Html {
         let say = |english, german| language.say(english, german);
         html! {
             section.card.question #other-clients {
@@ -95,7 +95,7 @@ impl ListPage<'_> {
         }
     }
 
-    fn radius(&self, language: Language) -> Markup {
+    fn radius(&self, language: Language) -> Html {
         let node = self.node;
         html! {
             section.question #radius {
@@ -116,7 +116,7 @@ impl ListPage<'_> {
         }
     }
 
-    fn caller_table(&self, language: Language, found: &OtherCallers) -> Markup {
+    fn caller_table(&self, language: Language, found: &OtherCallers) -> Html {
         let say = |english, german| language.say(english, german);
         html! {
             @if found.callers.is_empty() {

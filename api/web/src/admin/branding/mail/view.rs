@@ -1,6 +1,6 @@
 //! Renders an email template's form next to its preview.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::message::template::Mail;
@@ -75,7 +75,7 @@ pub(super) struct MailPage<'a> {
 }
 
 impl MailPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let title = mail_name(language, self.kind);
         let placeholders = PLACEHOLDERS.iter().filter(|(name, ..)| self.kind.placeholders().contains(name));
         html! {
@@ -106,7 +106,7 @@ impl MailPage<'_> {
         }
     }
 
-    fn form(&self, language: Language) -> Markup {
+    fn form(&self, language: Language) -> Html {
         let Self { subject, body, .. } = self;
         // The live preview replaces these elements, so they must exist even when there is no error to show.
         let problem = |id: &str, field: &SettingField| {

@@ -1,6 +1,6 @@
 //! Renders the hostname form, setup commands and join progress for a new node.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -25,7 +25,7 @@ impl HostForm<'_> {
         }
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let label = language.say("Hostname or IP address", "Hostname oder IP-Adresse");
         let help = language.say(
             "The address that other nodes use to reach the new node, such as otp4.example.com",
@@ -137,7 +137,7 @@ impl NewNode<'_> {
         format!("scp ca.pem cluster.key node.pem node-key.pem{certificate} root@{host}:/etc/tessera/")
     }
 
-    pub(crate) fn render(&self, language: Language, csrf: &str) -> Markup {
+    pub(crate) fn render(&self, language: Language, csrf: &str) -> Html {
         let joining =
             JoiningNode { node: self.node, stage: Stage::Invited(self.expires_at.clone()), may_change: true };
         let files = match self.is_https {
@@ -205,7 +205,7 @@ pub(crate) enum JoinStatus {
 }
 
 impl Progress {
-    pub(crate) fn render(&self, language: Language, csrf: &str) -> Markup {
+    pub(crate) fn render(&self, language: Language, csrf: &str) -> Html {
         html! {
             div.work.person {
                 header.head { h1 { (say!(language, "Node {0}", "Knoten {0}", self.node)) } }
@@ -215,7 +215,7 @@ impl Progress {
     }
 
     /// Renders the HTML fragment that the page's script polls until the join attempt ends.
-    fn fragment(&self, language: Language, csrf: &str) -> Markup {
+    fn fragment(&self, language: Language, csrf: &str) -> Html {
         let node = self.node;
         let back = || html! { (button("main", PAGE, None, language.say("Back to cluster", "Zum Cluster"))) };
         let address = format!("/manage/cluster/add?node={node}");

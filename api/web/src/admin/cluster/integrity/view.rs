@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
@@ -42,7 +42,7 @@ pub(crate) struct IntegrityPanel {
 }
 
 impl IntegrityPanel {
-    pub(crate) fn render(&self, language: Language, permissions: ClusterPermissions, csrf: &str) -> Markup {
+    pub(crate) fn render(&self, language: Language, permissions: ClusterPermissions, csrf: &str) -> Html {
         html! {
             section {
                 div.head { h2 { (language.say("Data integrity", "Integrität")) } }
@@ -85,7 +85,7 @@ impl IntegrityPanel {
 }
 
 impl StateComparison {
-    fn render(self, language: Language) -> Markup {
+    fn render(self, language: Language) -> Html {
         match self {
             Self::SingleNode => {
                 html! { (language.say("there is only one node", "es gibt nur einen Knoten")) }
@@ -106,7 +106,7 @@ impl StateComparison {
 }
 
 impl AuditIntegrity {
-    fn render(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Html {
         let row = |row: u64| language.number(row);
         let check =
             |from: u64, text: &str| html! { a.act href={ "/manage/cluster?check=" (from) } { (text) } };
@@ -143,7 +143,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let time =
             |time: Option<Duration>| time.map_or("–".to_owned(), |time| format_latency(language, time));
         html! {

@@ -1,6 +1,6 @@
 //! Renders the cluster keys and the next rotation step.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::cluster::{known_keys, node_list};
@@ -38,7 +38,7 @@ pub(crate) struct ClusterKeysPage<'a> {
 }
 
 impl ClusterKeysPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person {
                 header.head {
@@ -63,7 +63,7 @@ impl ClusterKeysPage<'_> {
         }
     }
 
-    fn step(&self, language: Language) -> Markup {
+    fn step(&self, language: Language) -> Html {
         let (tone, title, text) = self.step_instructions(language);
         let command = match &self.next {
             RotationStep::Add => Some("tessera key add cluster.key".to_owned()),
@@ -138,7 +138,7 @@ impl ClusterKeysPage<'_> {
         }
     }
 
-    fn table(&self, language: Language) -> Markup {
+    fn table(&self, language: Language) -> Html {
         html! {
             table.table.keys {
                 thead {
@@ -155,7 +155,7 @@ impl ClusterKeysPage<'_> {
         }
     }
 
-    fn row(&self, language: Language, key: KeyId) -> Markup {
+    fn row(&self, language: Language, key: KeyId) -> Html {
         let KeyStatus { current, usage, nodes } = self.status;
         let copies = nodes.iter().filter_map(|(node, keys)| {
             keys.iter().flatten().find(|(id, _)| *id == key).map(|(_, check)| (*node, check.as_str()))

@@ -1,6 +1,6 @@
 //! Renders the node table, its action menus, and nodes that are joining.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
@@ -36,7 +36,7 @@ pub(crate) struct Node<'a> {
     pub(crate) menu: Menu,
 }
 
-pub(crate) fn table(language: Language, nodes: &[Node<'_>], csrf: &str) -> Markup {
+pub(crate) fn table(language: Language, nodes: &[Node<'_>], csrf: &str) -> Html {
     html! {
         section {
             h2.hidden { (language.say("Nodes", "Knoten")) }
@@ -67,7 +67,7 @@ impl Node<'_> {
         }
     }
 
-    fn state(&self, language: Language) -> Markup {
+    fn state(&self, language: Language) -> Html {
         let node = self.status;
         let (style, english, german) = match node.reachable {
             false => (StatusStyle::Error, "Unreachable", "Nicht erreichbar"),
@@ -81,7 +81,7 @@ impl Node<'_> {
         style.badge(&language.say(english, german))
     }
 
-    fn row(&self, language: Language, csrf: &str) -> Markup {
+    fn row(&self, language: Language, csrf: &str) -> Html {
         let node = self.status;
         let address = node.api_url.split_once("://").map_or(&*node.api_url, |(_, rest)| rest);
         html! {
@@ -103,7 +103,7 @@ impl Node<'_> {
         }
     }
 
-    fn action_menu(&self, language: Language, csrf: &str) -> Markup {
+    fn action_menu(&self, language: Language, csrf: &str) -> Html {
         let Menu { can_make_leader: make_leader, snapshot, removal } = &self.menu;
         let id = self.status.id.to_string();
         let action_button = |address: &str, text: &str| {
@@ -172,7 +172,7 @@ pub(crate) enum Stage {
 }
 
 impl JoiningNode {
-    pub(crate) fn card(&self, language: Language, csrf: &str) -> Markup {
+    pub(crate) fn card(&self, language: Language, csrf: &str) -> Html {
         let node = self.node;
         let (title, text) = match &self.stage {
             Stage::Syncing(_) => (

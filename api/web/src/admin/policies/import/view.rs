@@ -1,6 +1,6 @@
 //! Renders the policy import form and its preview.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::impact::Impact;
@@ -41,7 +41,7 @@ pub(crate) struct Import<'a> {
 }
 
 impl Import<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.rule {
                 h1 { (language.say("Import policies", "Richtlinien importieren")) }
@@ -51,7 +51,7 @@ impl Import<'_> {
         }
     }
 
-    fn upload_form(&self, language: Language) -> Markup {
+    fn upload_form(&self, language: Language) -> Html {
         html! {
             p { (language.say("Choose a policy file exported from LinOTP or Tessera. You can review the changes before importing.",
                 "Wählen Sie eine aus LinOTP oder Tessera exportierte Datei. Sie können die Änderungen vor dem \
@@ -64,7 +64,7 @@ impl Import<'_> {
         }
     }
 
-    fn preview(&self, language: Language, preview: &Preview) -> Markup {
+    fn preview(&self, language: Language, preview: &Preview) -> Html {
         let Preview { created, changed, unchanged, writers, file, lost, impact } = preview;
         let count = created.len() + changed.len();
         let form = Form { action: IMPORT_PATH, csrf: self.csrf };
@@ -91,7 +91,7 @@ impl Import<'_> {
     }
 }
 
-fn list(language: Language, title: &str, changes: &[Change]) -> Markup {
+fn list(language: Language, title: &str, changes: &[Change]) -> Html {
     html! {
         @if !changes.is_empty() {
             section {

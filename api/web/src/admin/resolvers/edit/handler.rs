@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use maud::Markup;
+use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
@@ -184,7 +184,7 @@ async fn migrate(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
     Ok(Some(Flash { action: "move", subject: &to.name, count: tokens }.redirect_to(call, &page)))
 }
 
-fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup) -> Reply {
+fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Html) -> Reply {
     let Some(Flash { action: "move", subject: to, count }) = Flash::read(call) else {
         return ctx.page_with_flash(call, name, content);
     };

@@ -1,6 +1,6 @@
 //! Renders the resolver form and its connection test.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_core::configuration::fields::{Field, FieldType, Presence, Role};
 
@@ -50,7 +50,7 @@ impl FieldGroup {
 }
 
 impl ResolverForm<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let group = |group| {
             let specs = fields_of(self.kind).iter().filter(|spec| FieldGroup::for_field(spec) == Some(group));
             html! { @for spec in specs { (self.field(language, spec)) } }
@@ -88,7 +88,7 @@ impl ResolverForm<'_> {
     }
 
     /// Renders the test result and buttons. The script replaces only this part, so a typed password is not lost.
-    fn footer(&self, language: Language) -> Markup {
+    fn footer(&self, language: Language) -> Html {
         // An invalid name does not mean that the connection settings are wrong.
         let assume_valid = self.is_stored || self.name_and_realm.problem.is_some();
         let may_save = self.test_result.map_or(assume_valid, |result| result.allows_saving(self.kind));
@@ -121,7 +121,7 @@ impl ResolverForm<'_> {
         }
     }
 
-    fn field(&self, language: Language, spec: &Field) -> Markup {
+    fn field(&self, language: Language, spec: &Field) -> Html {
         let name = spec.key;
         let value = self.values.get(name).map_or(spec.default_value(), String::as_str);
         let input = match spec.value_type {
@@ -158,7 +158,7 @@ impl ResolverForm<'_> {
 }
 
 /// Renders a dropdown, adding the stored value if it is not among `choices`.
-fn choice_dropdown(language: Language, name: &str, choices: &[&str], stored: &str) -> Markup {
+fn choice_dropdown(language: Language, name: &str, choices: &[&str], stored: &str) -> Html {
     let label = |value| match (name, value) {
         ("EnforceTLS", "False") => {
             language.say("No (passwords are sent in plain text)", "Nein (Passwörter im Klartext)")
@@ -207,7 +207,7 @@ mod tests {
             name_and_realm: &placement,
             csrf: "c",
         };
-        form.render(Language::English).0
+        form.render(Language::English).into_string()
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::import::managed_users::UserDiff;
@@ -45,7 +45,7 @@ pub(crate) struct Import<'a> {
 }
 
 impl Import<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let encodings = [
             ("", language.say("Unicode (default)", "Unicode (Standard)")),
             ("windows-1252", "Windows (windows-1252)"),
@@ -73,7 +73,7 @@ impl Import<'_> {
     }
 
     /// Renders the preview and the buttons. The script replaces only this part, which preserves the selected file.
-    fn footer(&self, language: Language) -> Markup {
+    fn footer(&self, language: Language) -> Html {
         let is_valid = matches!(self.preview, Some(ImportPreview::Valid { .. }));
         html! {
             div.end #end tabindex="-1" {
@@ -107,7 +107,7 @@ impl Import<'_> {
     }
 }
 
-fn render_changes(language: Language, changes: &UserDiff, passwords: u64) -> Markup {
+fn render_changes(language: Language, changes: &UserDiff, passwords: u64) -> Html {
     let count = |logins: &BTreeMap<String, String>| {
         user_count(language, u64::try_from(logins.len()).unwrap_or(u64::MAX))
     };
@@ -128,7 +128,7 @@ fn render_changes(language: Language, changes: &UserDiff, passwords: u64) -> Mar
     }
 }
 
-fn render_login_group(language: Language, title: &str, logins: &BTreeMap<String, String>) -> Markup {
+fn render_login_group(language: Language, title: &str, logins: &BTreeMap<String, String>) -> Html {
     html! { @if !logins.is_empty() { dt { (title) } dd { (names(language, logins)) } } }
 }
 

@@ -1,6 +1,6 @@
 //! Renders the confirmation for changing several tokens.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::tokens::consequences::Consequences;
@@ -61,7 +61,7 @@ impl Confirmation<'_> {
         say!(language, "{english} {number} {noun}?", "{number} Token {german}?")
     }
 
-    fn effects(&self, language: Language) -> Markup {
+    fn effects(&self, language: Language) -> Html {
         let Consequences { dependent_users, open_invitations, kept_disabled } = self.consequences;
         let names: Vec<&str> =
             dependent_users.values().filter_map(Option::as_deref).take(MAX_LISTED).collect();
@@ -96,7 +96,7 @@ impl Confirmation<'_> {
         }
     }
 
-    pub(crate) fn render(&self, language: Language) -> Markup {
+    pub(crate) fn render(&self, language: Language) -> Html {
         let (count, (action, english, german)) = (self.serials.len(), self.action.names());
         let problem = language.say("The number does not match.", "Die Anzahl stimmt nicht.");
         let input =

@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_api_http::say;
@@ -38,7 +38,7 @@ pub(super) struct LostForm<'a> {
 }
 
 impl LostForm<'_> {
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         let content = html! {
             (alert(self.problem.as_deref()))
             fieldset.stack {
@@ -68,11 +68,11 @@ impl LostForm<'_> {
         }
     }
 
-    fn choice(&self, name: &str, options: &[(&str, &str)], default: &str) -> Markup {
+    fn choice(&self, name: &str, options: &[(&str, &str)], default: &str) -> Html {
         dropdown(name, options, self.params.text(name).unwrap_or(default))
     }
 
-    fn replacement(&self, language: Language) -> Markup {
+    fn replacement(&self, language: Language) -> Html {
         let link = ("link", language.say("Send an enrollment link", "Einrichtungslink senden"));
         let mut options = Vec::from_iter((self.may_enroll && self.has_public_url).then_some(link));
         options.extend([
@@ -98,7 +98,7 @@ impl LostForm<'_> {
         )
     }
 
-    fn limits(&self, language: Language) -> Markup {
+    fn limits(&self, language: Language) -> Html {
         let periods = [
             ("1", language.say("1 hour", "1 Stunde")),
             ("24", language.say("1 day", "1 Tag")),
@@ -125,7 +125,7 @@ pub(super) fn replacement_page(
     until: &str,
     max_logins: Option<NonZeroU32>,
     back: &str,
-) -> Markup {
+) -> Html {
     let (serial, is_password) = (&replacement.serial, replacement.token_type == "pw");
     let limit = match max_logins.map(NonZeroU32::get) {
         None => String::new(),
