@@ -225,7 +225,7 @@ async fn check_case_sensitivity(driver: &str, port: u16, overrides: Pairs<'_>, c
         let hans = resolver.by_login("Hans").await.unwrap().unwrap();
         assert_eq!((hans.login.trim_end(), hans.ignores_case), ("Hans", *ignores_case), "{driver} {column}");
         let uppercase = resolver.by_login("HANS").await.unwrap();
-        assert_eq!(uppercase, Some(hans.clone()).filter(|_| *ignores_case), "{driver} {column}");
+        assert_eq!(uppercase, ignores_case.then(|| hans.clone()), "{driver} {column}");
         assert_eq!(resolver.find_by_id("1").await, Ok(Some(hans)), "{driver} {column}");
     }
 }

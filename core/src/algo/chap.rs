@@ -146,7 +146,7 @@ pub fn add_failure(reply: &mut PacketBuilder<'_>, request: &Packet<'_>) -> Resul
 fn encrypt_key(key: &[u8; 16], salt: [u8; 2], request: &Authenticator, secret: &[u8]) -> Vec<u8> {
     let mut blocks = [&[16_u8][..], key, &[0; 15]].concat();
     let mut previous = [&request[..], &salt].concat();
-    for block in blocks.chunks_exact_mut(16) {
+    for block in blocks.as_chunks_mut::<16>().0 {
         let pad = Md5::new().chain_update(secret).chain_update(&previous).finalize();
         block.iter_mut().zip(pad).for_each(|(byte, pad)| *byte ^= pad);
         previous = block.to_vec();

@@ -209,7 +209,7 @@ impl<'a> PacketBuilder<'a> {
         let hidden = buffer.get_mut(..password.len().div_ceil(16).max(1) * 16).ok_or(TooLong)?;
         hidden.iter_mut().zip(password).for_each(|(slot, byte)| *slot = *byte);
         let mut before = self.request;
-        for block in hidden.chunks_exact_mut(16) {
+        for block in hidden.as_chunks_mut::<16>().0 {
             mask(block, self.secret, &before);
             before.copy_from_slice(block);
         }

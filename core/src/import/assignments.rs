@@ -46,7 +46,7 @@ pub fn parse(text: &str, options: &TableOptions) -> Result<(Vec<Assignment>, Imp
             ));
         }
         let pin = normalize::pin(row.get(PIN)).map_err(|problem| ImportError::new(row.line, problem))?;
-        let pin = Some(SecretText::from(pin)).filter(|_| !pin.is_empty());
+        let pin = (!pin.is_empty()).then(|| SecretText::from(pin));
         all.push(Assignment { serial: serial.to_owned(), login: login.to_owned(), pin });
         Ok(())
     })?;

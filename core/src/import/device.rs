@@ -91,8 +91,8 @@ impl Device {
     /// Sets the owner and PIN. Empty strings are ignored.
     pub(super) fn set_assignment(&mut self, user: &str, pin: &str) {
         let assignment = DeviceAssignment {
-            user: Some(user.into()).filter(|_| !user.is_empty()),
-            pin: Some(SecretText::from(pin)).filter(|_| !pin.is_empty()),
+            user: (!user.is_empty()).then(|| user.into()),
+            pin: (!pin.is_empty()).then(|| SecretText::from(pin)),
         };
         self.assignment =
             (assignment.user.is_some() || assignment.pin.is_some()).then(|| Box::new(assignment));

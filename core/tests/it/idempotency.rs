@@ -59,7 +59,7 @@ fn stored_reply_requires_the_same_request_and_client() {
         Check { serial: Some("A".to_owned()), ..check_request("alice", &submitted) },
     ];
     for request in others {
-        let before = state.usage("A").clone();
+        let before = state.usage("A");
         let answer = state.run(&Check { idempotency_key: Some("k1".to_owned()), ..request });
         assert_eq!(answer.map(|verdict| verdict.accepted()), reuse_error);
         assert_eq!(*state.usage("A"), *before);

@@ -167,8 +167,7 @@ impl Header {
             return Err(ContainerError::UnsupportedVersion(version));
         }
         let (salt, rest) = rest.split_first_chunk::<16>().ok_or(ContainerError::CorruptHeader)?;
-        let numbers: Vec<u32> =
-            rest.chunks_exact(4).filter_map(|four| four.try_into().ok().map(u32::from_le_bytes)).collect();
+        let numbers: Vec<u32> = rest.as_chunks().0.iter().copied().map(u32::from_le_bytes).collect();
         let [memory_kib, passes, lanes, chunk] = *numbers.as_slice() else {
             return Err(ContainerError::CorruptHeader);
         };

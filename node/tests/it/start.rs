@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decision::facts::Caller;
 use tessera_node::config::testing::{ADMIN, PASSWORD, configuration, single_node_config};
@@ -13,9 +14,9 @@ use tessera_node::{Fatal, Node, NodeConfig, NotReady, StartError};
 pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Starts a node with a long request timeout, so that the tests also pass on a busy machine.
-pub(crate) async fn start(mut config: NodeConfig) -> Result<Node, StartError> {
+pub(crate) fn start(mut config: NodeConfig) -> BoxFuture<'static, Result<Node, StartError>> {
     config.cluster.commit_timeout = TEST_TIMEOUT;
-    Node::start(config).await
+    Node::start(config)
 }
 
 pub(crate) async fn wait_until_ready(node: &Node) {

@@ -42,7 +42,8 @@ impl MsChapResponse {
     pub(super) fn matches(&self, password: &str) -> bool {
         let keys = Zeroizing::new([password_hash(password).as_slice(), &[0; 5]].concat());
         let challenge = self.challenge_hash();
-        let expected: Vec<u8> = keys.chunks_exact(7).flat_map(|key| encrypt(key, challenge)).collect();
+        let expected: Vec<u8> =
+            keys.as_chunks::<7>().0.iter().flat_map(|key| encrypt(key, challenge)).collect();
         constant_time_eq(&expected, &self.nt_response)
     }
 

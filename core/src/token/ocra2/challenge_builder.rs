@@ -84,7 +84,7 @@ mod tests {
     fn raw_input_is_filtered_and_padded() {
         let long = challenge_for("QA64", None, "abc def/g");
         assert!(long.starts_with("abcdefg0000") && long.len() == 64, "{long}");
-        assert_eq!(challenge_for("QN08", Some("raw"), "12a34"), format!("12340000"));
+        assert_eq!(challenge_for("QN08", Some("raw"), "12a34"), "12340000");
         assert_eq!(challenge_for("QN08", None, "123456789"), "12345678");
         assert_eq!(
             challenge_for("QH08", None, "xyz1aF"),

@@ -258,7 +258,7 @@ fn qr_image(description: &'static str, url: &SecretText) -> QrImage {
 pub(crate) fn qr_url(enrolled: &EnrolledToken) -> Option<&SecretText> {
     let code = enrolled.detail.iter().find_map(|(name, value)| match value {
         EnrollmentDetail::Code(url) => Some(url),
-        EnrollmentDetail::Text(url) => Some(url).filter(|_| *name == "pairing_url"),
+        EnrollmentDetail::Text(url) => (*name == "pairing_url").then_some(url),
         EnrollmentDetail::Json(_) | EnrollmentDetail::Pairing(..) => None,
     });
     enrolled.otpauth_url.as_ref().or(code)

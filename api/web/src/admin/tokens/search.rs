@@ -70,7 +70,7 @@ impl Search {
         let (users_pending, users) = (found.is_none(), found.unwrap_or_default());
         let show = ShowTokens {
             serial: by_code.as_ref().map(ToString::to_string),
-            filter: Some(query.clone()).filter(|_| by_code.is_none() && token_type.is_none()),
+            filter: (by_code.is_none() && token_type.is_none()).then(|| query.clone()),
             token_type,
             matching_owners: users.users.iter().map(|user| user.owner.clone()).collect(),
             groups: Some(filter.group.into_iter().collect()),

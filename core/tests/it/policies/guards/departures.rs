@@ -123,7 +123,7 @@ fn an_import_recognizes_a_user_by_login_and_name() {
         let mut site = site();
         import(&mut site, Some(ida));
         site.enroll("I1", PIN, "ida", "");
-        import(&mut site, Some(ida).filter(|_| !has_gap));
+        import(&mut site, (!has_gap).then_some(ida));
         import(&mut site, Some(next));
         site.check(next[0], &pin_and_otp(0), is_same);
     }

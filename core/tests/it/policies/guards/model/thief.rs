@@ -170,7 +170,7 @@ impl Thief {
         ] {
             world.log(format!("thief tries {step:?} in {realm} with {serial} and {id:?}"));
             let named =
-                Some(serial).filter(|_| matches!(step, VerifyStep::Challenge) || world.random_below(2) == 0);
+                (matches!(step, VerifyStep::Challenge) || world.random_below(2) == 0).then_some(serial);
             let proven = world.step(session, realm, step, named, id.as_deref());
             succeeded |= proven.accepted;
             if let Some(challenge) = proven.prompt.and_then(|challenge| challenge.challenge) {
