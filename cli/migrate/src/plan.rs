@@ -236,6 +236,9 @@ impl Plan {
         if hash.starts_with('$') {
             let password = ForeignHash::Crypt { hash: hash.into(), pepper: pepper.into() };
             entry.note("needs a token to sign in; for a link, run: tessera token invite LOGIN --realm linotp_admins --print");
+            entry.note(
+                "a plugin's service account needs an exemption instead; see docs/reference/migration.md",
+            );
             let sign_ins = Logins { users: vec![login.to_owned()], ..Logins::in_realm(ADMIN_REALM) };
             entry.announce(Direction::MayReject, sign_ins);
             self.admins.push(MigratedAdmin { username: login.to_owned(), password });
@@ -263,6 +266,11 @@ impl Plan {
         if token.token_type == "radius" && radius_server.is_some_and(|server| !is_local(server)) {
             token.info.insert(ALLOW_UNSIGNED.to_owned(), "1".into());
             entry.note(format!("unsigned RADIUS replies stay accepted ({ALLOW_UNSIGNED})"));
+        }
+        if token.active && token.token_type == "totp" {
+            self.report.entry(Kind::Feature, "totp-window").note(
+                "for a month after a login, a TOTP that is more than one step off the token's drift needs the next one too",
+            );
         }
         self.counters.row_ids.extend(row_id.parse().ok().map(|id| (token.serial.clone(), id)));
         self.tokens.push(token);

@@ -9,11 +9,6 @@ use crate::report::{Direction, Kind, Logins};
 const REMOTE_VERIFICATION: &str = "remote.verify_ssl_certificate";
 
 pub(super) fn announce(plan: &mut Plan) {
-    if plan.tokens.iter().any(|token| token.active && token.token_type == "totp") {
-        plan.report.entry(Kind::Feature, "totp-window").note(
-            "for a month after a login, a TOTP that is more than one step off the token's drift needs the next one too",
-        );
-    }
     let uses_tls = |token: &MigratedToken| {
         let url = token.info.get("remote.server").and_then(|url| url.as_str());
         url.is_some_and(|url| url.starts_with("https:"))
