@@ -376,6 +376,8 @@ async fn realms(server: &Server, admin: &Admin<'_>) {
 
 /// Creates the tokens, or resets them.
 async fn reset_tokens(admin: &Admin<'_>) {
+    // While it exists, the forward token keeps its target from being created again.
+    admin.post("/admin/remove", "serial=F").await;
     for (serial, seed, owner, realms) in TOKENS {
         admin.post("/admin/remove", &format!("serial={serial}")).await;
         let form = format!("type=hmac&serial={serial}&otpkey={seed}&{owner}");

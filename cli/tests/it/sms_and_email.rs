@@ -167,7 +167,7 @@ fn add_providers_via_cli(cluster: &DevCluster, port: u16) {
     // Omitted settings are left unchanged.
     cluster.run_ok(&["provider", "add", "mail", "--seconds", "59", "--set", "EMAIL_SUBJECT=Code"]);
     let output = cluster.run_for_json(&["provider", "show", "mail"]);
-    let config = json!({"SMTP_SERVER": server, "EMAIL_FROM": "otp@example.org", "EMAIL_SUBJECT": "Code"});
+    let config = json!({"SMTP_SERVER": server, "EMAIL_FROM": "otp@example.org", "EMAIL_SUBJECT": "Code", "START_TLS": false});
     assert_eq!((&output["config"], &output["timeout"]), (&config, &json!("59")));
 
     assert!(cluster.run_expecting_failure(&["provider", "remove", "dead"]).contains("is the default;"));

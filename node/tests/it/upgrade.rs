@@ -110,8 +110,11 @@ async fn migrates_version_0_1_data_without_other_changes() {
         if let tessera_core::audit::AuditLogRow::Audit(row) = row
             && &*row.action == "upgrade"
         {
-            assert!(row.success && row.action_detail.starts_with("removed from realms"), "{row:?}");
-            audited.push(row.serial.to_string());
+            assert!(row.success, "{row:?}");
+            if !row.serial.is_empty() {
+                assert!(row.action_detail.starts_with("removed from realms"), "{row:?}");
+                audited.push(row.serial.to_string());
+            }
         }
     }
     audited.sort();

@@ -70,6 +70,7 @@ def otponly_needs_the_permission_and_a_usable_token(site):
     plugin.check("wildcard", "REJECT", code, serial="pia*", otponly=1)
     plugin.check("pin-only-token", "REJECT", serial="pia2", otponly=1)
     site.policy("others", "admin", "*", "admin, test")
+    site.cli("admin", "role", "remove", "service")
     for action, realm, expected in [
         ("show", "*", "REJECT"),
         ("triggerchallenge", "lab", "REJECT"),

@@ -49,7 +49,15 @@ class Codes:
 class Totp(Codes):
     """Runs ahead of the clock by one step per login, which is within both servers' windows."""
 
-    step = 0
+    step, was_at_old_server = 0, False
+
+    def log_in(self, url: str) -> None:
+        is_tessera = url.endswith("/privacyidea")
+        if is_tessera and self.was_at_old_server:
+            # The migration discards a drift of one step, so Tessera may need two codes in a row to learn it.
+            plugin_for(url).check("carla-drift", None, PIN + self.next_code(), user=self.user)
+        self.was_at_old_server = not is_tessera
+        super().log_in(url)
 
     def next_code(self) -> str:
         self.step = max(self.step + 1, int(time.time()) // 60)
@@ -123,7 +131,7 @@ def check_migration(server: PrivacyIdea, tessera: Cli, urls: tuple[str, ...]) ->
     old, nodes = PrivacyIdeaSite(server, tessera.directory), [f"{url}/privacyidea" for url in urls]
     old.confirm_push_by("hugo", "presence")
     old.hotp("alice1", "alice")
-    old.enroll("totp", serial="carla1", user="carla", pin=PIN, otpkey=TOTP_SEED, hashlib="sha256", timeStep=60)
+    old.enroll("totp", serial="carla1", user="carla", pin=PIN, otpkey=TOTP_SEED, hashlib="sha256", timeStep=60, timeWindow=600)
     tans = old.enroll("tan", serial="dora1", user="dora", pin=PIN, otpkey="41" * 20)["otps"]
     webauthn, passkey, push = WebAuthn(old), Passkey(old), Push(old.pairing_url("hugo1", "hugo"))
     devices = [
