@@ -62,11 +62,15 @@ class Site:
 
     def __init__(self, owner: Client, login: str, password: str) -> None:
         self.owner, self.login, self.password, self.serials = owner, login, password, 0
+        # The login's permissions may come from hand-written policies, which the Owner is going to prune.
+        owner.post("/admins/roles/set", username=login, role="owner")
         self.import_users(leaver=900)
         owner.post("/system/setRealm", realm=REALM, resolvers=owner.get("/system/getResolvers")[REALM]["spec"])
         owner.post("/system/setConfig", key="selfservice.url", value="https://otp.example.org")
         for name, fields in APPLICATIONS.items():
             owner.post("/system/setApplication", name=f"{REALM}-{name}", secret=key_of(name), **fields)
+        if any(policy["action"] == "authorize" for policy in self.export().get("policies", {}).values()):
+            owner.post("/system/setPolicy", name=REALM, scope="authorization", action="authorize", realm=REALM, user="*")
         self.alice, self.leaver = self.enroll(owner, "alice"), self.enroll(owner, "leaver", pin=PIN)
         assert self.log_in("pin", PIN + self.leaver.use(), user="leaver") == SUCCESS
         self.import_users(hire=900)
@@ -172,12 +176,13 @@ def password_thief(site: Site) -> Attempts:
     yield "a login without a token", site.log_in("password", PASSWORD, user="carol"), "user_has_no_token"
     # The portal knows no administrators, and asks everyone else for a second factor.
     # Only where no policy asks for one does a user without a token get in, to a portal that allows nothing.
+    unguarded = ("/selfservice/confirm /selfservice/", "unauthenticated denied")
     for user, password, stop, refusal in [
         (f"alice@{REALM}", PASSWORD, "/selfservice/confirm", "unauthenticated"),
         (
             f"carol@{REALM}",
             PASSWORD,
-            *(("/selfservice/confirm", "unauthenticated") if site.guards_portal() else ("/selfservice/", "denied")),
+            *(("/selfservice/confirm", "unauthenticated") if site.guards_portal() else unguarded),
         ),
         (f"newcomer@{ADMIN_REALM}", STAFF_PASSWORD, "/selfservice/login", "unauthenticated"),
     ]:

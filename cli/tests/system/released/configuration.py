@@ -154,9 +154,11 @@ def policies(admin: Client) -> None:
 
 def administrators(admin: Client) -> str:
     """Creates administrators and API keys, revokes one of each, and returns the valid API key."""
+    # The first role keeps the access of the keys that exist by then.
+    key = admin.post("/admins/keys/create", name="inventory", scope="admin:read")["key"]
     admin.post("/admins/add", username="eve", password="Eve-2026-geheim", role="owner", password_only="true")
     admin.post("/admins/add", username="gone", password="Gone-2026-geheim", role="auditor", password_only="true")
     admin.post("/admins/remove", username="gone")
     admin.post("/admins/keys/create", name="revoked", scope="system")
     admin.post("/admins/keys/revoke", name="revoked")
-    return admin.post("/admins/keys/create", name="inventory", scope="admin:read")["key"]
+    return key
