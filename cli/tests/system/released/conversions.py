@@ -11,7 +11,10 @@ import pytest
 from harness.wait import wait_for
 
 # In the order of core/src/upgrade.rs. Every release lacks the last one.
-CONVERSIONS = "url-passwords connections token-realms key-counters resolver-links owner-logins admin-tokens passkey-standing pairings password-sign-in userservice administrators defaults callers exact-ids switches".split()
+CONVERSIONS = """
+    url-passwords connections token-realms key-counters resolver-links owner-logins admin-tokens passkey-standing pairings
+    password-sign-in userservice administrators defaults callers exact-ids switches
+""".split()
 LOG_LINE = re.compile(r'converted stored data.*?\bconversion="?([\w-]+).*?\brecords=(\d+)')
 WITH_AND_WITHOUT_CRASHES = [pytest.param(False, marks=pytest.mark.deploy), pytest.param(True, marks=pytest.mark.long)]
 

@@ -41,7 +41,7 @@ class Login:
         return not self.accepted or self.way in ("said", "sent")
 
     def after_restore(self) -> "Login":
-        """Returns the login for a restored backup, in which the current time step is used up and no resynchronization is pending."""
+        """Returns the login for a restored backup, where the current time step is used up and no resync is pending."""
         if self.who.get("serial") == "HALF-RESYNCED":
             return dataclasses.replace(self, accepted=False)
         login = self.one_step_later() if self.way in ("totp", "motp") and "at" not in self.arguments else self
