@@ -7,7 +7,7 @@ mod conversions;
 use std::error::Error;
 use std::time::Duration;
 
-use tessera_core::record::PREVIOUS_LEVEL;
+use tessera_core::record::{FORMAT_LEVEL, PREVIOUS_LEVEL};
 use tessera_core::state::level_of;
 use tessera_core::upgrade::admin_tokens::{self, find_deferred};
 use tessera_core::upgrade::progress::RaiseLevel;
@@ -34,7 +34,7 @@ pub(crate) async fn run(node: Node) {
         let (level, is_pending) = (level_of(&*state), is_pending(&*state));
         let (result, retry_delay) = if is_pending {
             (convert_before_serving(&node, level).await, INTERVAL)
-        } else if level < status.supported_level {
+        } else if level < status.supported_level.max(FORMAT_LEVEL) {
             (rise(&node, level).await, INTERVAL)
         } else if AFTER_RISE.iter().all(|conversion| conversion.is_done(&*state)) {
             return;
