@@ -179,10 +179,16 @@ def test_secrets_are_never_overwritten():
 
 
 def test_backup_volume_gets_the_class_of_the_nodes_unless_it_exists():
-    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "otp-backups", "namespace": "login"}}
-    for objects, expected in [([], "fast"), ([claim | {"spec": {"storageClassName": "standard"}}], "standard")]:
-        found = find(in_cluster(objects, "persistence.storageClass=fast"), "PersistentVolumeClaim", "otp-backups")
-        assert found["spec"]["storageClassName"] == expected
+    def rendered(objects, nodes_class):
+        return find(in_cluster(objects, f"persistence.storageClass={nodes_class}"), "PersistentVolumeClaim", "otp-backups")
+
+    for first, expected in [("slow", "slow"), ("", None)]:
+        claim = rendered([], first)
+        assert claim["spec"].get("storageClassName") == expected
+        # Kubernetes fills in its default class, which no revision may name.
+        claim["metadata"]["namespace"] = "login"
+        claim["spec"].setdefault("storageClassName", "standard")
+        assert rendered([claim], "fast")["spec"].get("storageClassName") == expected
 
 
 def test_values_of_the_previous_release_get_an_api_key():

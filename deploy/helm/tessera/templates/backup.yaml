@@ -46,9 +46,13 @@ metadata:
 spec:
   {{- $first | nindent 2 }}
 {{- if not .Values.backup.existingClaim }}
-{{- /* A claim's class cannot change. */}}
+{{- /*
+A claim's class cannot change, so keep the one that the chart asked for. Naming a default that Kubernetes has filled in
+would make a rollback try to remove it.
+*/}}
 {{- $existing := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim }}
-{{- $class := ternary .Values.persistence.storageClass (dig "spec" "storageClassName" "" $existing) (empty $existing) }}
+{{- $class := ternary .Values.persistence.storageClass (dig "metadata" "annotations" "tessera/storage-class" "" $existing) (empty $existing) }}
+{{- $class = default $class .Values.backup.storageClass }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -58,9 +62,10 @@ metadata:
     {{- include "tessera.labels" . | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
+    tessera/storage-class: {{ quote $class }}
 spec:
   accessModes: [ReadWriteOnce]
-  {{- with default $class .Values.backup.storageClass }}
+  {{- with $class }}
   storageClassName: {{ . }}
   {{- end }}
   resources: { requests: { storage: {{ .Values.backup.size }} } }
