@@ -12,6 +12,8 @@ ACCEPTED = [
     "copyright-file-contains-full-apache-2-license",
     "copyright-not-using-common-license-for-apache2",
     "copyright-without-copyright-notice",
+    # Lintian recognizes libyaml by one error message, which the crate yaml-rust2 shares.
+    "embedded-library libyaml",
 ]
 
 
