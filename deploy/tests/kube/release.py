@@ -93,10 +93,10 @@ class Release:
         found = self.get("secrets --field-selector type!=helm.sh/release.v1")["items"]
         return {each["metadata"]["name"]: {key: each.get(key) for key in ("data", "type", "immutable")} for each in found}
 
-    def install(self):
+    def install(self, has_backups=True):
         self.kubectl("create namespace login")
         self.kubectl("label namespace login pod-security.kubernetes.io/enforce=restricted")
-        self.follow("install")
+        self.shell(manual.blocks()["install"].replace("" if has_backups else " otp-backup-key", ""))
         return self.enroll()
 
     def sign_in(self):
