@@ -134,7 +134,7 @@ reasons! {
     PasskeyNeedsPassword = "passkey_needs_password", "the passkey has not been used with the password yet";
     UserBlocked = "user_blocked", "the user is blocked";
     TokenSuspended = "token_suspended", "the token is suspended because its owner has left";
-    ForwardTargetStopped = "forward_target_stopped", "the target token is disabled, or its owner may not log in";
+    ForwardTargetStopped = "forward_target_stopped", "the target token is disabled, out of date or used up, or its owner may not log in";
     /// The row's `info` has the cause, such as the origin or the signature counter.
     PasskeyRejected = "passkey_rejected", "the response of the passkey was rejected";
     /// The TOTP is the token's own, but too early or too late. The next one resynchronizes the token.

@@ -1,6 +1,8 @@
 //! Reading token information: JSON values written by administrators, imports and other software.
 
 use crate::record::{InfoValue, TokenInfo};
+use crate::time::UnixMillis;
+use crate::time::validity_date::parse_validity;
 
 /// A token info value has the wrong type or format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -33,6 +35,25 @@ pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, Inval
         Some(InfoValue::Text(text) | InfoValue::Json(text)) => parse_integer(text.trim()),
     };
     number.map(Some).ok_or(InvalidTokenInfo { key, expected: "a number" })
+}
+
+/// Returns a date, or `None` if it is missing or empty.
+pub(crate) fn read_date(info: &TokenInfo, key: &'static str) -> Result<Option<UnixMillis>, InvalidTokenInfo> {
+    let error = InvalidTokenInfo { key, expected: "a date in the form DD/MM/YY HH:MM" };
+    match info.get(key) {
+        None => Ok(None),
+        Some(InfoValue::Text(text)) if text.trim().is_empty() => Ok(None),
+        Some(InfoValue::Text(text)) => parse_validity(text).map(Some).ok_or(error),
+        Some(InfoValue::Json(text)) if &**text == "null" => Ok(None),
+        Some(InfoValue::Integer(_) | InfoValue::Json(_)) => Err(error),
+    }
+}
+
+/// Returns true if a token's validity period includes `now`. An invalid date includes nothing.
+pub(crate) fn is_valid_at(info: &TokenInfo, now: UnixMillis) -> bool {
+    let [start, end] = ["validity_period_start", "validity_period_end"].map(|key| read_date(info, key));
+    start.is_ok_and(|start| start.is_none_or(|start| start <= now))
+        && end.is_ok_and(|end| end.is_none_or(|end| now <= end))
 }
 
 /// Parses `30`, `-30` or `30.0`, discarding any fraction.

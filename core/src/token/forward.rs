@@ -8,9 +8,11 @@ use super::{
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::rights::require_forward_target_permission;
+use crate::decide::usage::limits::find_exceeded_limit;
 use crate::decision::{Refusal, Stop};
 use crate::record::token_info::FORWARD_SERIAL;
 use crate::record::{InfoValue, TokenType, TokenV1, UsageV1, token_info};
+use crate::time::UnixMillis;
 use crate::token::init::Init;
 use crate::token::{Attribute, ResyncUpdate};
 use crate::user::Serial;
@@ -75,6 +77,13 @@ pub(crate) struct Target {
     pub(crate) usage: Arc<UsageV1>,
     /// How to update the resync state if the OTP is rejected.
     pub(crate) resync: ResyncUpdate,
+}
+
+impl Target {
+    /// Returns true if the target has expired, or has been used as often as it may be.
+    pub(crate) fn has_reached_limit(&self, now: UnixMillis) -> bool {
+        !matches!(find_exceeded_limit(&self.token, &self.usage, now), Ok(None))
+    }
 }
 
 /// Returns a forward token's target, or `None` for other token types. Fails if the target does not exist.

@@ -25,7 +25,7 @@ pub(crate) struct List {
     /// large directory may need a longer timeout, such as 60 seconds.
     #[arg(long, conflicts_with_all = ["filter", "unused"])]
     orphaned: bool,
-    /// Show only tokens whose owner has left or was renamed, and forward tokens whose target is disabled
+    /// Show only tokens whose owner has left or was renamed, and forward tokens whose target is disabled or out of date
     #[arg(long, conflicts_with_all = ["filter", "orphaned", "unused"])]
     suspended: bool,
     /// Show only assigned tokens without a login for this long, such as 180d

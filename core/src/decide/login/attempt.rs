@@ -211,6 +211,10 @@ impl<'a> TokenChecker<'a> {
         };
         let mut candidate = CandidateToken { serial, token: &token, usage, target: None, is_cloned: false };
         let outcome = match (limits, forward::find(cx, &token)) {
+            (Ok(_), Ok(Some(target))) if target.has_reached_limit(cx.facts.now) => {
+                self.skip_reason = Some(FailureReason::ForwardTargetStopped);
+                return Ok(());
+            }
             (Ok(limits), Ok(target)) => {
                 candidate.target = target;
                 match self.dispatch(cx, &mut candidate) {

@@ -31,7 +31,8 @@ pub(super) fn is_usable_by(cx: &mut Context<'_>, user: &KnownUser, serial: &Seri
         UsageContext { now: cx.facts.now, realm: Some(&user.realm), entry: EntryPoint::Validate };
     cx.view.token(serial).is_some_and(|token| {
         matches!(find_unusable_reason(&token, &cx.view.usage(serial), usage_context), Ok(None))
-            && forward::find(cx, &token).is_ok()
+            && forward::find(cx, &token)
+                .is_ok_and(|target| target.is_none_or(|target| !target.has_reached_limit(cx.facts.now)))
     })
 }
 

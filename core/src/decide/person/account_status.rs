@@ -20,6 +20,7 @@ use crate::decide::directory::{
 };
 use crate::decision::Stop;
 use crate::decision::facts::Answer;
+use crate::record::token_info::is_valid_at;
 use crate::record::{Parameter, ResolverKind, TokenV1};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::account::{AccountRestriction, DISABLED_FIELD, ENABLED_FIELD};
@@ -34,7 +35,7 @@ pub(crate) enum BlockReason {
     Blocked,
     /// The token belongs to a former holder of the ID.
     Departed,
-    /// A forward token's target is disabled, or its owner may not log in.
+    /// A forward token's target is disabled or out of date, or its owner may not log in.
     TargetStopped,
     /// The account no longer exists in the directory.
     Deleted,
@@ -129,9 +130,10 @@ impl BlockReason {
         let Some((serial, target)) = cx.view.forward_target(&token).filter(|_| reason.is_none()) else {
             return Ok(reason);
         };
-        let Some(owner) = target.owner.as_ref().filter(|_| target.active) else {
-            return Ok((!target.active).then_some(Self::TargetStopped));
-        };
+        if !target.active || !is_valid_at(&target.info, cx.facts.now) {
+            return Ok(Some(Self::TargetStopped));
+        }
+        let Some(owner) = &target.owner else { return Ok(None) };
         let (reason, _) = Self::check_owner(cx, &serial, &target, owner)?;
         Ok(reason.map(|reason| if reason == Self::Unverified { reason } else { Self::TargetStopped }))
     }

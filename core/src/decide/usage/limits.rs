@@ -2,10 +2,9 @@
 
 use super::lockout::Lock;
 use crate::audit::reason::FailureReason;
-use crate::record::token_info::{self, InvalidTokenInfo};
+use crate::record::token_info::{self, InvalidTokenInfo, read_date};
 use crate::record::{EntryPoint, InfoValue, TokenInfo, TokenV1, UsageV1};
 use crate::time::UnixMillis;
-use crate::time::validity_date::parse_validity;
 use crate::user::RealmName;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,7 +97,7 @@ pub(crate) fn check_limits(info: &TokenInfo) -> Result<(), InvalidTokenInfo> {
     is_in_scope(info, "").map(drop)
 }
 
-fn find_exceeded_limit(
+pub(crate) fn find_exceeded_limit(
     token: &TokenV1,
     usage: &UsageV1,
     now: UnixMillis,
@@ -152,17 +151,6 @@ impl UsageLimits {
 
 pub fn increment(counter: &mut Option<u32>) {
     *counter = Some(counter.unwrap_or(0).saturating_add(1));
-}
-
-fn read_date(info: &TokenInfo, key: &'static str) -> Result<Option<UnixMillis>, InvalidTokenInfo> {
-    let error = InvalidTokenInfo { key, expected: "a date in the form DD/MM/YY HH:MM" };
-    match info.get(key) {
-        None => Ok(None),
-        Some(InfoValue::Text(text)) if text.trim().is_empty() => Ok(None),
-        Some(InfoValue::Text(text)) => parse_validity(text).map(Some).ok_or(error),
-        Some(InfoValue::Json(text)) if &**text == "null" => Ok(None),
-        Some(InfoValue::Integer(_) | InfoValue::Json(_)) => Err(error),
-    }
 }
 
 /// The JSON structure of a token's `scope`.

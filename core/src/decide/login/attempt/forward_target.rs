@@ -6,6 +6,7 @@ use crate::decide::pin::policy_realms;
 use crate::decide::policy_lookup::{PolicyTarget, is_set};
 use crate::decide::token_holder::TokenHolder;
 use crate::decide::usage::last_access::record_indirect_use;
+use crate::decide::usage::limits::UsageLimits;
 use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::NO_FAILCOUNTER_FORWARDING;
@@ -31,6 +32,8 @@ pub(crate) fn update_target(
     let Some(target) = &candidate.target else { return Ok(()) };
     let keep_fail_counter = skips_fail_counter(cx, user, candidate)?;
     let rules = target.token.token_type.rules();
+    // A target with an invalid limit has not been checked.
+    let limits = UsageLimits::from_info(&target.token.info).unwrap_or_default();
     let before = cx.view.usage(&target.serial);
     let mut usage = before.clone();
     match (change, &candidate.result) {
@@ -39,6 +42,7 @@ pub(crate) fn update_target(
             rules.advance(usage, proof.clone());
             record_indirect_use(cx, usage);
             if *login_succeeded {
+                limits.count_success(usage);
                 if !keep_fail_counter {
                     lockout::clear_lockout(usage);
                 }
@@ -54,6 +58,7 @@ pub(crate) fn update_target(
                 lockout::record_failure(cx, None, (&target.serial, &target.token), &mut usage)?;
             }
             let usage = Arc::make_mut(&mut usage);
+            limits.count_attempt(usage);
             apply_resync_update(usage, target.resync);
         }
         (TargetUpdate::ResyncOnly | TargetUpdate::Accepted { .. }, _) => {

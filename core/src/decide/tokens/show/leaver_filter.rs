@@ -89,7 +89,7 @@ pub(super) fn confirm<'a>(
     Ok(found.iter().map(|token| token.serial).collect())
 }
 
-/// Returns the serials of the suspended tokens, and of the forward tokens whose target is disabled.
+/// Returns the serials of the suspended tokens, and of the forward tokens whose target is disabled or out of date.
 fn suspended_among<'a>(
     cx: &mut Context<'_>,
     owners: OwnerIds,
@@ -108,7 +108,7 @@ fn suspended_among<'a>(
         let Some(token) = read(cx, serial) else { return false };
         let holder = token.owner.as_ref().and_then(|owner| holders.get(owner));
         let target = token_info::text(&token.info, FORWARD_SERIAL).and_then(|target| read(cx, target));
-        target.is_some_and(|target| !target.active)
+        target.is_some_and(|target| !target.active || !token_info::is_valid_at(&target.info, cx.facts.now))
             || departure::find(cx, &serial.into(), holder.map(AsRef::as_ref)).is_some()
     };
     Ok(found.iter().map(|token| token.serial).filter(|serial| is_suspended(serial)).collect())

@@ -227,6 +227,8 @@ fn only_naming_the_former_login_confirms_a_rename() {
     for is_blocked in [false, true, false, false] {
         assert_eq!(set_blocked(&mut site, "hire", is_blocked).resumed, []);
     }
+    set_blocked(&mut site, "hire@r12", true);
+    assert_eq!(set_blocked(&mut site, "hire", false).suspended, ["I1".into()]);
     assert_eq!(by_admin(&mut site, &same_as("hire", "hire")).suspended, ["I1".into()]);
     site.check("hire", &pin_and_otp(0), false);
 
@@ -274,7 +276,20 @@ fn a_forward_tokens_target_does_not_pass_to_someone_else() {
 #[test]
 fn a_forward_token_stops_with_its_target() {
     type Stop = fn(&mut Site);
-    let stops: [(Stop, Reason); 5] = [
+    fn limit(site: &mut Site, key: &str, value: &str) {
+        let value = tessera_core::record::InfoValue::Text(value.into());
+        site.state.change_token("I1", |token| _ = token.info.insert(key.into(), value));
+    }
+    let stops: [(Stop, Reason); 8] = [
+        (|site| limit(site, "validity_period_end", "01/01/20 00:00"), Reason::ForwardTargetStopped),
+        (|site| limit(site, "validity_period_start", "01/01/60 00:00"), Reason::ForwardTargetStopped),
+        (
+            |site| {
+                limit(site, "count_auth_success_max", "1");
+                site.check("eva", &pin_and_otp(1), true);
+            },
+            Reason::ForwardTargetStopped,
+        ),
         (|site| site.state.change_token("I1", |token| token.active = false), Reason::ForwardTargetStopped),
         (|site| _ = set_blocked(site, "ida@r2", true), Reason::ForwardTargetStopped),
         (|site| site.leave_directory("ida"), Reason::ForwardTargetStopped),
@@ -297,8 +312,8 @@ fn a_forward_token_stops_with_its_target() {
         by_admin(&mut site, &Init { token_type: Some("forward".to_owned()), ..forward });
         site.check("eva", &pin_and_otp(0), true);
         stop(&mut site);
-        assert_reason(site.check("eva", &pin_and_otp(1), false), reason);
-        assert_ne!(site.check_s("F1", &pin_and_otp(1)), Ok(true));
+        assert_reason(site.check("eva", &pin_and_otp(2), false), reason);
+        assert_ne!(site.check_s("F1", &pin_and_otp(2)), Ok(true));
         if !site.state.token("I1").active {
             assert_eq!(suspended(&mut site), ["F1"]);
         }
