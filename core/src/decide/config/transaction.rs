@@ -21,7 +21,7 @@ use crate::decide::system::applications::consistency;
 use crate::decide::system::policy::{SIGN_IN_WARNING, check_policies, loses_sign_in};
 use crate::decide::system::provider::config_warnings;
 use crate::decide::system::settings::{Origin, check_written_names, write_warnings};
-use crate::decide::system::strict::check_swaps;
+use crate::decide::system::strict::{check_aliases, check_swaps};
 use crate::decision::facts::{LongList, Question};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -177,7 +177,7 @@ impl Plan {
         Ok(ChangeReport { version, items, warnings: self.warnings })
     }
 
-    /// A rollback restores what was stored before, whatever it named.
+    /// A rollback restores what was stored before, even if it named something unknown.
     fn check_names(
         &mut self,
         cx: &mut Context<'_>,
@@ -187,10 +187,11 @@ impl Plan {
     ) -> Result<(), Refusal> {
         if self.is_rollback {
             self.warnings.extend(check_policies(before, after).err().map(|problem| problem.to_string()));
-            return Ok(());
+            return if enforce { Ok(()) } else { check_aliases(before, after) };
         }
         check_written_names(cx)?;
         check_policies(before, after)?;
+        check_aliases(before, after)?;
         if enforce { Ok(()) } else { check_swaps(before, after) }
     }
 

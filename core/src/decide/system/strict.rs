@@ -11,6 +11,8 @@ use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
+use crate::policy::catalogue::authorization::SETREALM;
+use crate::policy::condition::user::UserCondition;
 use crate::policy::{Policy, Scope};
 use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
 
@@ -33,6 +35,7 @@ impl<R: Request> Request for Checked<R> {
             check_written_names(cx)?;
             check_policies(&before, &after)?;
             check_swaps(&before, &after)?;
+            check_aliases(&before, &after)?;
             cx.audit.success = success;
         }
         Ok(reply)
@@ -71,4 +74,31 @@ pub(crate) fn check_swaps(before: &Configuration, after: &Configuration) -> Resu
         }
     }
     Ok(())
+}
+
+/// Fails if a name that a policy uses for a realm becomes an alias, as it can after that realm was deleted. Logins with that
+/// name would then follow only the policies of the other realm.
+pub(crate) fn check_aliases(before: &Configuration, after: &Configuration) -> Result<(), Refusal> {
+    let added =
+        after.realm_aliases.iter().filter(|(alias, realm)| before.realm_aliases.get(alias) != Some(realm));
+    for (alias, realm) in added {
+        if let Some(policy) = after.policies.iter().find(|policy| names_realm(policy, alias.as_str())) {
+            return Err(Refusal::Conflict(format!(
+                "policy {} names the realm {alias}, and would not apply to logins with that name if it were an alias of \
+                 {realm}; change or delete the policy first",
+                policy.name
+            ))
+            .about("add"));
+        }
+    }
+    Ok(())
+}
+
+/// Permissions are left out, because they do not govern logins. So is `setrealm`, which an alias is meant to replace.
+fn names_realm(policy: &Policy, name: &str) -> bool {
+    let domains = policy.user().into_iter().flat_map(UserCondition::realms);
+    !policy.scope.is_some_and(Scope::applies_to_administrators)
+        && (policy.explicit_value(&SETREALM).is_none()
+            || policy.parsed_actions().is_ok_and(|actions| actions.iter().count() > 1))
+        && policy.realm().names().chain(domains).any(|named| named == name)
 }

@@ -9,6 +9,7 @@ use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::system::radius_clients::SetRadiusClient;
+use tessera_core::decide::system::strict::Checked;
 use tessera_core::decide::users::realm::{DelRealm, SetRealm};
 use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
 use tessera_core::decide::users::userlist::UserList;
@@ -258,5 +259,24 @@ cases! {
         site.state.questions.clear();
         site.check(r"CORP\hans", &pin_and_otp(0), false);
         assert_eq!(site.state.questions.len(), 1);
+    }
+}
+
+#[test]
+fn a_name_that_a_policy_uses_for_a_realm_becomes_no_alias() {
+    let ban = authorization_policy("authorize=false");
+    for (policy, is_added) in [
+        (ban.realm("r2"), false),
+        (ban.realm("r2").inactive(), false),
+        (ban.realm("*").user("max@r2"), false),
+        (policy_with_action("passthru").name("A").realm("*, !r2"), false),
+        (ban.realm("r12"), true),
+        (authorization_policy("setrealm=r1").realm("r2"), true),
+    ] {
+        let mut site = Site::new();
+        site.policy(policy).state.run(&DelRealm { realm: some_string("r2") }).unwrap();
+        let result = site.state.run(&Checked { request: add("r12", "R2"), is_strict: true });
+        assert_eq!(result.is_ok(), is_added, "{result:?}");
+        assert!(result.err().is_none_or(|error| error.to_string().contains("policy A names the realm r2")));
     }
 }

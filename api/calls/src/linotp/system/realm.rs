@@ -7,6 +7,7 @@ use tessera_api_http::endpoint_doc::{Doc, List, Param, Text, optional, required,
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::config_params::{STRICT, checked};
+use tessera_core::decide::system::strict::Checked;
 use tessera_core::decide::users::realm::{
     DelRealm, GetDefaultRealm, GetRealms, RealmView, SetDefaultRealm, SetRealm,
 };
@@ -128,7 +129,8 @@ pub(crate) async fn change_aliases(call: Call) -> Result<Reply, Failure> {
         add: names("add"),
         remove: names("remove"),
     };
-    let aliases: Vec<String> = call.run(request).await?.iter().map(ToString::to_string).collect();
+    let aliases: Vec<String> =
+        call.run(Checked { request, is_strict: true }).await?.iter().map(ToString::to_string).collect();
     Ok(reply::value(aliases))
 }
 

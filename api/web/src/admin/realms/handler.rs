@@ -4,6 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::impact::unless_refused;
+use tessera_core::decide::system::strict::Checked;
 use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decide::users::realm::{DelRealm, RealmView, SetDefaultRealm, SetRealm};
 use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
@@ -134,7 +135,7 @@ async fn run_action(
             let alias = vec![call.params.get_owned("alias").unwrap_or_default()];
             let (add, remove) = if action == "add-alias" { (alias, Vec::new()) } else { (Vec::new(), alias) };
             let request = ChangeRealmAliases { realm: Some(name.to_string()), add, remove };
-            call.run_as_action("system/changeRealmAliases", request).await?;
+            call.run_as_action("system/changeRealmAliases", Checked { request, is_strict: true }).await?;
             "save"
         }
         _ => {
