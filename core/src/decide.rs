@@ -164,6 +164,8 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
     if cx.revokes_sessions {
         tokens::revocation::revoke_changed_tokens(cx)?;
     }
+    challenge::first_factor::follow_writes(cx);
+    challenge::end_with_changed_pins(cx);
     undo::later_changes::supersede_entries(cx);
     tokens::ownership::changes::record_changes(cx)?;
     tokens::suspension::follow_writes(cx);

@@ -2,6 +2,7 @@
 //!
 //! Concurrent answers conflict, and a push confirmation is consumed by one login.
 
+pub(crate) mod first_factor;
 pub(crate) mod forwarded;
 mod issue;
 pub(crate) mod origin;
@@ -10,6 +11,7 @@ use std::sync::Arc;
 
 pub(crate) use self::issue::{TokenToChallenge, create};
 use crate::context::Context;
+use crate::context::view::TokenChange;
 use crate::decide::directory::user::KnownUser;
 use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType, TokenV1, transaction_root};
 use crate::settings::Settings;
@@ -109,6 +111,25 @@ fn matches_transaction(settings: &Settings, id: &TransactionId, requested: &str)
     }
     let root = root_transaction_id(requested);
     id.as_str().strip_prefix(root.as_str()).is_some_and(|rest| rest.starts_with('.'))
+}
+
+/// Ends the logins that a token's former PIN has started. A login or a key rotation only stores the same PIN anew.
+pub(crate) fn end_with_changed_pins(cx: &mut Context<'_>) {
+    if cx.login.client().is_some() || cx.facts.caller.is_internal() {
+        return;
+    }
+    for TokenChange { serial, before, after } in cx.view.token_changes() {
+        let index = IndexKey::ChallengesOfToken(serial.clone());
+        if before.zip(after).is_some_and(|(before, after)| before.pin != after.pin)
+            && cx.view.untracked_state().index_len(&index) > 0
+        {
+            for challenge in all_for_token(cx, &serial) {
+                if origin::is_from_caller(cx, &challenge.id) {
+                    cx.view.delete(Key::Challenge(challenge.id));
+                }
+            }
+        }
+    }
 }
 
 /// Returns true if the challenge has expired. The expiry is computed at read time, so that configuration changes also

@@ -58,7 +58,7 @@ pub struct QuotaV1 {
     pub expires_at: UnixMillis,
 }
 
-/// Revokes all of an administrator's sessions. Sessions are signed tokens, so there are no records to delete.
+/// Ends what has begun earlier and cannot be listed: an administrator's sessions, or an application's challenges.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignedOutV1 {
     /// Sessions that started at or before this time are invalid.

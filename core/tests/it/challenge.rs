@@ -12,8 +12,8 @@ use tessera_core::token::init::Init;
 
 use crate::state::TestState;
 use crate::tokens::{
-    OTPS, RFC_OTPS, RFC_SEED, SEED, answer_request, check, check_request, enroll, init, run, set_pin_policy,
-    some_string, state_with_token, status_request, transaction_request,
+    OTPS, RFC_OTPS, RFC_SEED, SEED, add_policy, answer_request, check, check_request, enroll, init, run,
+    set_pin_policy, some_string, state_with_token, status_request, transaction_request,
 };
 
 const PASSWORD: &str = "alice-password";
@@ -167,9 +167,12 @@ fn type_filter_excludes_other_challenges() {
 #[test]
 fn unrelated_transaction_id_is_ignored() {
     let mut state = state(false);
-    let transaction = single_transaction_id(trigger_challenge(&mut state));
     enroll(&mut state, &init("A", SEED, "pin", "alice"));
     set_pin_policy(&mut state, "otppin=token_pin");
+    add_policy(&mut state, "prompt", "authentication", "challenge_response=*", "*");
+    let transaction =
+        single_transaction_id(run(&mut state, &check_request("alice", "pin")).challenge.unwrap());
+    add_policy(&mut state, "prompt", "authentication", "challenge_response=sms", "*");
     let stale = "98765432101234567";
     assert!(run(&mut state, &answer_request("alice", &format!("pin{}", OTPS[0]), stale)).accepted());
     assert!(!run(&mut state, &answer_request("alice", OTPS[1], stale)).accepted());

@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use super::{ChallengeReply, StoredChallenge, unexpired_for_token};
+use super::{ChallengeReply, StoredChallenge, first_factor, unexpired_for_token};
 use crate::configuration::application::Application;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
@@ -99,6 +99,7 @@ pub(crate) fn eligible_challenges(
         if !is_at_same_application(cx, &challenge.id) {
             // A phone has no application key.
             return cx.login.application().is_none()
+                && !is_outdated(cx, &challenge.id)
                 && (responder == Responder::Phone
                     || (responder == Responder::ClientOrApp && is_answered_by_app(cx, token, origin.entry)));
         }
@@ -136,10 +137,20 @@ pub(crate) fn is_opened_by(cx: &mut Context<'_>, id: &TransactionId, auth: AuthC
         && is_at_same_application(cx, id)
 }
 
-/// Returns true if the challenge was opened at this login's application, or neither has rules of its own.
+/// Returns true if the challenge was opened at this login's application, or neither has rules of its own, and its
+/// first factor is still the same.
 pub(crate) fn is_at_same_application(cx: &mut Context<'_>, id: &TransactionId) -> bool {
     let opener = load_with_application(cx, id).and_then(|(_, name)| name);
-    opener.as_ref() == cx.login.application().map(|found| &found.name)
+    opener.as_ref() == cx.login.application().map(|found| &found.name) && !is_outdated(cx, id)
+}
+
+/// Only a caller's challenge stands for the first factor. In a browser, the session does.
+fn is_outdated(cx: &mut Context<'_>, id: &TransactionId) -> bool {
+    let opened = cx.view.read(&Key::ChallengeOrigin(transaction_root(id))).map(|slot| slot.revision);
+    let (Some(opened), Some((origin, application))) = (opened, load_with_application(cx, id)) else {
+        return false;
+    };
+    origin.entry.rules().is_relayed && first_factor::has_changed(cx, application.as_ref(), opened)
 }
 
 /// Returns the application at which a challenge was opened.
