@@ -9,8 +9,8 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 
 
-def blocks():
-    return named_blocks("get-started/kubernetes.md", "operations/kubernetes.md")
+def blocks(checkout=ROOT):
+    return named_blocks(*(str(checkout / "docs" / part / "kubernetes.md") for part in ("get-started", "operations")))
 
 
 def check_coverage():

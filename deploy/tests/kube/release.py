@@ -49,6 +49,7 @@ class Release:
         return f"{self.name}.{self.namespace}.svc.cluster.local"
 
     def use_checkout(self, root):
+        self.checkout = root
         (self.directory / "deploy").unlink(missing_ok=True)
         (self.directory / "deploy").symlink_to(root / "deploy")
 
@@ -93,10 +94,10 @@ class Release:
         found = self.get("secrets --field-selector type!=helm.sh/release.v1")["items"]
         return {each["metadata"]["name"]: {key: each.get(key) for key in ("data", "type", "immutable")} for each in found}
 
-    def install(self, has_backups=True):
+    def install(self):
         self.kubectl("create namespace login")
         self.kubectl("label namespace login pod-security.kubernetes.io/enforce=restricted")
-        self.shell(manual.blocks()["install"].replace("" if has_backups else " otp-backup-key", ""))
+        self.shell(manual.blocks(self.checkout)["install"])
         return self.enroll()
 
     def sign_in(self):

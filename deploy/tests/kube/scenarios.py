@@ -129,7 +129,7 @@ def previous(release):
     release.set_values(image={"repository": REPOSITORY, "tag": "previous"})
     # That release admits every client, and the upgrade has to keep them.
     release.admits_clients = False
-    voters, secrets, old_level = release.install(has_backups=False), release.secrets(), release.status()["format_level"]
+    voters, secrets, old_level = release.install(), release.secrets(), release.status()["format_level"]
     idle_user = User(release, "carol", keep_alive=False)
     release.give_token(idle_user)
     release.use_checkout(manual.ROOT)

@@ -111,7 +111,9 @@ async fn migrates_version_0_1_data_without_other_changes() {
             && &*row.action == "upgrade"
         {
             assert!(row.success, "{row:?}");
-            if !row.serial.is_empty() {
+            if row.serial.is_empty() {
+                assert!(row.action_detail.starts_with("added application linotp"), "{row:?}");
+            } else {
                 assert!(row.action_detail.starts_with("removed from realms"), "{row:?}");
                 audited.push(row.serial.to_string());
             }

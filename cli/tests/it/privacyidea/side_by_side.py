@@ -220,15 +220,7 @@ def run_flows(server, tessera, url, radius_address):
     tessera("radius", "client", "add", "gateway", "--address=127.0.0.1", "--secret-file", secret)
     tessera("policy", "set", "origins", "--scope=enrollment", f"--action=fido2_origins={WEB_ORIGIN}")
     tessera("migrate", "run", "--from", server.config, "--accept=all")
-    tessera(
-        "policy",
-        "set",
-        "plugin",
-        "--scope=authentication",
-        "--realm=linotp_admins",
-        "--owner=service",
-        "--action=mfa_login=false",
-    )
+    tessera.exempt_plugin()
     old.admin("system/setConfig", OverrideAuthorizationClient="127.0.0.1")
     forward()
     yield from failures(old, plugin_url, *common, offline)

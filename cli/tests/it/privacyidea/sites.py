@@ -31,6 +31,11 @@ class Cli(Cluster):
     def __call__(self, *arguments):
         return self.tessera(*arguments, cwd=self.directory)
 
+    def exempt_plugin(self):
+        """Lets the plugin's account sign in with its password alone."""
+        conditions = ["--scope=authentication", "--realm=linotp_admins", "--owner=service"]
+        self("policy", "set", "plugin", *conditions, "--action=mfa_login=false")
+
 
 def write_users(directory, realm):
     hashed, path = run("openssl", "passwd", "-6", PASSWORD).strip(), directory / f"{realm}.passwd"

@@ -78,15 +78,7 @@ def compare(site, tessera):
     tessera("policy", "set", "origins", "--scope=enrollment", f"--action=fido2_origins={WEB_ORIGIN}")
     tessera("config", "set", "policy_time_zone", "UTC")
     findings = json.loads(tessera("migrate", "run", *source))["findings"]
-    tessera(
-        "policy",
-        "set",
-        "plugin",
-        "--scope=authentication",
-        "--realm=linotp_admins",
-        "--owner=service",
-        "--action=mfa_login=false",
-    )
+    tessera.exempt_plugin()
     assert site.services.url in tessera("config", "get", "yubico.url"), "logins would reach the real YubiCloud"
     trusted = filter(None, [site.settings.get("OverrideAuthorizationClient"), TESSERA])
     server.admin("system/setConfig", OverrideAuthorizationClient=", ".join(trusted))
