@@ -31,7 +31,11 @@ pub(crate) struct Home<'a> {
 impl Home<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let (title, lead) = self.headline(viewer);
-        let links = self.help_links(viewer);
+        let has_help = self.may_block
+            || !self.phones.is_empty()
+            || self.may_resync
+            || self.may_set_pin
+            || self.shows_activity;
         let body = html! {
             (self.few_codes_left_warning(viewer))
             @if self.methods.is_empty() && self.has_invitation { div.block { (invitation_note(viewer)) } }
@@ -45,7 +49,7 @@ impl Home<'_> {
                 }
             }
             (self.next_steps)
-            @if !links.clone().into_string().is_empty() { section.block { h2 { (viewer.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (links) } } }
+            @if has_help { section.block { h2 { (viewer.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (self.help_links(viewer)) } } }
         };
         PortalPage::new(Layout::Home, &title, lead, body)
     }
