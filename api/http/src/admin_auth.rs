@@ -128,13 +128,13 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         match call
             .shared
             .revalidations
-            .allows(node, &mut session.claims, call.shared.settings.lifetime())
+            .allows(node, &call.caller, &mut session.claims, call.shared.settings.lifetime())
             .await
         {
             Ok(true) => {}
+            // Signing out must also end a session that only waits, for its resolver or for a policy's time.
+            _ if endpoint.metrics.path.ends_with("/logout") => session.may_renew = false,
             Ok(false) => return Err(AccessError::NotAuthenticated),
-            // Signing out must not wait for the resolver.
-            Err(_) if endpoint.metrics.path.ends_with("/logout") => session.may_renew = false,
             Err(failure) => return Err(AccessError::Unchecked(failure)),
         }
         session.is_outdated = session.claims != credentials;
@@ -170,7 +170,7 @@ async fn check_service_token(
     else {
         return Ok(false);
     };
-    if !shared.revalidations.allows(node, &mut claims, shared.settings.lifetime()).await? {
+    if !shared.revalidations.allows(node, caller, &mut claims, shared.settings.lifetime()).await? {
         return Ok(false);
     }
     caller.administrator = Some(claims.administrator());

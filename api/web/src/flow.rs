@@ -106,8 +106,9 @@ impl Flow {
             Self::Admin { password, .. } => {
                 let administrator = password.as_ref().ok_or(NO_SESSION)?.claims.administrator();
                 let transaction = call.params.get_owned("transaction");
-                call.run_as_action(ADMIN_AUDIT_ACTION, InAdminSignIn { administrator, transaction, action })
-                    .await?
+                let step = InAdminSignIn { administrator, transaction, action };
+                let (reply, admin_token) = call.run_as_action(ADMIN_AUDIT_ACTION, step).await?;
+                return Ok((reply, Progress { admin_token, ..Progress::default() }));
             }
         };
         Ok((reply, Progress::default()))

@@ -2,11 +2,14 @@
 //!
 //! Nothing is stored between the steps. The page carries a signed proof of the password, and the open challenge.
 
+pub mod recheck;
+
 use super::admins::local_accounts::audit_name;
 use super::admins::session::{AuthenticatedAdmin, admit_without_password};
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::login::admin_mfa::find_administrator;
+use crate::decide::login::grant::Evidence;
 use crate::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyChallenge};
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::selfservice::sign_in::SignInFailure;
@@ -16,7 +19,7 @@ use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
 use crate::record::{EntryPoint, SessionStage};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::token::fido2::public_domain;
-use crate::user::TransactionId;
+use crate::user::{Serial, TransactionId};
 
 /// Returns the request for the sign-in page's challenge, if an administrator could have a passkey that works alone.
 #[must_use]
@@ -57,7 +60,8 @@ impl Request for AdminPasskeySignIn {
         let (Some(_), Some(user)) = (outcome.verdict.grant(), outcome.known_user()) else {
             return SignInFailure::explain(cx).map(Err);
         };
-        let admin = admit_without_password(cx, user)?;
+        let token = outcome.token.as_ref().map(|used| used.serial.clone());
+        let admin = AuthenticatedAdmin { token, ..admit_without_password(cx, user)? };
         cx.audit.administrator = audit_name(&admin.administrator).into();
         Ok(Ok(admin))
     }
@@ -73,15 +77,16 @@ pub struct InAdminSignIn<E> {
 }
 
 impl<E: SelfServiceAction> Request for InAdminSignIn<E> {
-    type Reply = E::Reply;
+    /// Includes the token that this step has verified.
+    type Reply = (E::Reply, Option<Serial>);
     const AUDITED: bool = E::AUDITED;
     const NEEDS_READ_BARRIER: bool = !E::AUDITED;
 
-    fn on_delivery_failure(reply: E::Reply, challenge: &TransactionId) -> E::Reply {
-        E::on_delivery_failure(reply, challenge)
+    fn on_delivery_failure((reply, token): Self::Reply, challenge: &TransactionId) -> Self::Reply {
+        (E::on_delivery_failure(reply, challenge), token)
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<E::Reply, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let user = find_administrator(cx, &self.administrator)?;
         if user.is_none() && cx.resolver_unavailable {
             return Err(Refusal::Unavailable("the resolver is unavailable".to_owned()).into());
@@ -90,6 +95,10 @@ impl<E: SelfServiceAction> Request for InAdminSignIn<E> {
             user.filter(|_| self.action.is_allowed_at(SessionStage::Password)).ok_or(Refusal::NoSession)?;
         cx.subjects.insert(LoginSubject::User(user.owner.clone()));
         let mut session = Session::of_administrator(cx, user, self.transaction.as_deref());
-        self.action.run(cx, &mut session)
+        let reply = self.action.run(cx, &mut session)?;
+        Ok((
+            reply,
+            if let Some((_, Evidence::Token(serial))) = session.granted { Some(serial) } else { None },
+        ))
     }
 }

@@ -38,6 +38,8 @@ pub struct AdminSession {
     pub owner: Owner,
     /// When the administrator's password was checked.
     pub started_at: UnixMillis,
+    /// The token that the administrator signed in with.
+    pub token: Option<Serial>,
 }
 
 /// Stands for an unreadable address, and is in nobody's network.

@@ -157,7 +157,7 @@ mod tests {
     fn signs_in(state: &mut TestState, login: &str, otp: &str) -> bool {
         let administrator = Administrator { login: login.into(), ..root_admin() };
         let result = state.run(&SecondFactor { administrator, otp: Some(otp.into()), transaction: None });
-        matches!(result, Ok(SecondFactorResult::NotNeeded(_) | SecondFactorResult::Accepted(_)))
+        matches!(result, Ok(SecondFactorResult::NotNeeded(_) | SecondFactorResult::Accepted(..)))
     }
 
     #[test]

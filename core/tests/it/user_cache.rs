@@ -1,7 +1,8 @@
 //! Only admin requests use `user_lookup_cache`. Logins always query the resolver.
 
 use tessera_core::context::Request;
-use tessera_core::decide::admins::session::{AdminLogin, RevalidateAdmin};
+use tessera_core::decide::admin_sign_in::recheck::RevalidateAdmin;
+use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::transaction::CheckStatus;
 use tessera_core::decide::login::validate::{Check, CheckSaml, CheckSerial};
@@ -77,6 +78,7 @@ fn logins_bypass_the_cache() {
             &RevalidateAdmin {
                 administrator: administrator(),
                 session: AdminSession {
+                    token: None,
                     id: String::new(),
                     owner: Owner { resolver: administrator().resolver, user_id: "".into() },
                     started_at: state().now,

@@ -1,16 +1,17 @@
-//! Checks that administrators from resolvers still exist and have not changed their password.
+//! Checks that an administrator's sign-in would still be granted.
 //!
 //! The replicated account state is checked on every request. Querying an external resolver that often would overload
-//! it, so each node revalidates an active session only periodically (`ApiSettings::revalidation_ttl`).
+//! it, so each node repeats this check only periodically (`ApiSettings::revalidation_ttl`), and whenever the
+//! configuration or the session's address changes.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use http::StatusCode;
-use tessera_core::decide::admins::session::{AdminStatus, RevalidateAdmin};
+use tessera_core::decide::admin_sign_in::recheck::{AdminStatus, RevalidateAdmin};
 use tessera_core::decision::facts::Caller;
-use tessera_core::resolver::resolver_name::is_local_admin_resolver;
+use tessera_core::state::txn::Revision;
 use tessera_node::Node;
 
 use super::jwt::Claims;
@@ -28,11 +29,19 @@ pub struct RevalidationCache {
     entries: Mutex<HashMap<String, CacheEntry>>,
 }
 
-/// A session's last revalidation. A copy of its cookie that lacks the credential fingerprint triggers another one.
 #[derive(Debug)]
 struct CacheEntry {
     at: Instant,
+    basis: Basis,
+}
+
+/// What a revalidation was based on. A request that differs in any of these gets another one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Basis {
+    /// A copy of the session's cookie may lack the fingerprint.
     credential: String,
+    client: String,
+    configuration: Revision,
 }
 
 impl RevalidationCache {
@@ -45,36 +54,38 @@ impl RevalidationCache {
     pub(crate) async fn allows(
         &self,
         node: &Node,
+        caller: &Caller,
         claims: &mut Claims,
         lifetime: Lifetime,
     ) -> Result<bool, Failure> {
-        let administrator = claims.administrator();
-        if is_local_admin_resolver(&administrator.resolver) || self.is_fresh(claims, Instant::now()) {
+        let (credential, client) = (claims.credential.clone(), caller.client.clone());
+        let basis = Basis { credential, client, configuration: node.configuration().revision };
+        if self.is_fresh(&claims.jti, &basis, Instant::now()) {
             return Ok(true);
         }
         let request = RevalidateAdmin {
-            administrator,
+            administrator: claims.administrator(),
             session: claims.session(),
             credential: claims.credential.clone(),
             expires_at: claims.latest_expiry(node.store().now(), lifetime),
         };
-        let status = node.run(request, Caller::default()).await?;
+        let status = node.run(request, caller.clone()).await?;
         let status =
             status.map_err(|refusal| Failure::Status { refusal, status: StatusCode::SERVICE_UNAVAILABLE })?;
         let AdminStatus::Active(current) = status else { return Ok(false) };
         add_credential(&*node.store().view(), &node.keyring(), claims, &current);
-        self.remember(claims, Instant::now());
+        self.remember(&claims.jti, Basis { credential: claims.credential.clone(), ..basis }, Instant::now());
         Ok(true)
     }
 
-    fn is_fresh(&self, claims: &Claims, now: Instant) -> bool {
+    fn is_fresh(&self, id: &str, basis: &Basis, now: Instant) -> bool {
         let entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
-        entries.get(&claims.jti).is_some_and(|entry| {
-            entry.credential == claims.credential && now.saturating_duration_since(entry.at) < self.ttl
-        })
+        entries
+            .get(id)
+            .is_some_and(|entry| entry.basis == *basis && now.saturating_duration_since(entry.at) < self.ttl)
     }
 
-    fn remember(&self, claims: &Claims, now: Instant) {
+    fn remember(&self, id: &str, basis: Basis, now: Instant) {
         let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
         if entries.len() >= SESSIONS_MAX {
             entries.retain(|_, entry| now.saturating_duration_since(entry.at) < self.ttl);
@@ -82,57 +93,41 @@ impl RevalidationCache {
         if entries.len() >= SESSIONS_MAX {
             entries.clear();
         }
-        let entry = CacheEntry { at: now, credential: claims.credential.clone() };
-        entries.insert(claims.jti.clone(), entry);
+        entries.insert(id.to_owned(), CacheEntry { at: now, basis });
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::auth::jwt::Subject;
 
     const CACHE_TTL: Duration = Duration::from_secs(10);
 
-    fn claims(jti: &str, credential: &str) -> Claims {
-        let sub = Subject {
-            username: "eve".to_owned(),
-            realm: "linotp_admins".to_owned(),
-            resolver: "x.directory".to_owned(),
-            ignores_case: false,
-            user_id: String::new(),
-        };
-        Claims {
-            fresh: false,
-            iat: 0,
-            began_at: 0,
-            jti: jti.to_owned(),
-            kind: "access".to_owned(),
-            sub,
-            nbf: 0,
-            csrf: String::new(),
-            standing: String::new(),
+    fn basis(credential: &str, client: &str, revision: u64) -> Basis {
+        Basis {
             credential: credential.to_owned(),
-            exp: None,
+            client: client.to_owned(),
+            configuration: Revision(revision),
         }
     }
 
     #[test]
     fn entries_are_per_session_and_expire() {
-        let (cache, now) = (RevalidationCache::new(CACHE_TTL), Instant::now());
-        let (one, other) = (claims("a", "x"), claims("b", "x"));
-        assert!(!cache.is_fresh(&one, now));
-        cache.remember(&one, now);
-        assert!(cache.is_fresh(&one, now) && !cache.is_fresh(&other, now));
-        assert!(!cache.is_fresh(&one, now + CACHE_TTL));
-        assert!(!cache.is_fresh(&claims("a", ""), now));
+        let (cache, now, one) = (RevalidationCache::new(CACHE_TTL), Instant::now(), basis("x", "::1", 1));
+        assert!(!cache.is_fresh("a", &one, now));
+        cache.remember("a", one.clone(), now);
+        assert!(cache.is_fresh("a", &one, now) && !cache.is_fresh("b", &one, now));
+        assert!(!cache.is_fresh("a", &one, now + CACHE_TTL));
+        for other in [basis("", "::1", 1), basis("x", "::2", 1), basis("x", "::1", 2)] {
+            assert!(!cache.is_fresh("a", &other, now), "{other:?}");
+        }
     }
 
     #[test]
     fn memory_is_bounded() {
         let (cache, now) = (RevalidationCache::new(CACHE_TTL), Instant::now());
         for number in 0..=SESSIONS_MAX {
-            cache.remember(&claims(&number.to_string(), "x"), now);
+            cache.remember(&number.to_string(), basis("x", "::1", 1), now);
         }
         assert!(cache.entries.lock().unwrap().len() <= SESSIONS_MAX);
     }

@@ -55,6 +55,9 @@ pub struct Claims {
     /// A fingerprint of the credential that the administrator's resolver reported at login, or empty if there was none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub credential: String,
+    /// The serial of the token that the administrator signed in with.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token: Option<String>,
     /// The expiry time, or `None` if the token never expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) exp: Option<u64>,
@@ -145,6 +148,7 @@ mod tests {
 
     fn claims() -> Claims {
         Claims {
+            token: None,
             fresh: false,
             iat: 1_795_293_180,
             began_at: 1_795_293_180_000,

@@ -13,7 +13,7 @@ use tessera_core::resolver::resolver_name::is_local_admin_resolver;
 use tessera_core::secret::{Keyring, constant_time_eq};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
-use tessera_core::user::{Owner, ResolverSpec};
+use tessera_core::user::{Owner, ResolverSpec, Serial};
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
@@ -55,8 +55,8 @@ pub struct Session {
 
 /// Validates the request's session. `state` must be up to date so that no logout is missed.
 ///
-/// Fails if the administrator was removed, was signed out or has changed their password. For administrators who come
-/// from a resolver, that check is done in [`super::admin_recheck`].
+/// Fails if the administrator was removed, was signed out or has changed their password. What depends on a
+/// resolver or a policy is checked in [`super::admin_recheck`].
 pub(crate) fn resume(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -107,6 +107,7 @@ fn new_identity(
         credential: credential.unwrap_or_default(),
         user_id: if is_local { String::new() } else { admitted.user_id.to_string() },
         started_at: admitted.at,
+        token: admitted.token.as_ref().map(ToString::to_string),
     })
 }
 
@@ -174,13 +175,14 @@ pub fn renew(
     lifetime: Lifetime,
 ) -> Result<IssuedSession, InvalidToken> {
     let key = key(state, keyring).ok_or(InvalidToken)?;
-    let Claims { jti, standing: fingerprint, credential, sub, .. } = claims.clone();
+    let Claims { jti, standing: fingerprint, credential, sub, token, .. } = claims.clone();
     let identity = SessionIdentity {
         jti,
         fingerprint,
         credential,
         user_id: sub.user_id,
         started_at: claims.started_at(),
+        token,
     };
     issue(&claims.administrator(), identity, &key, now, lifetime)
 }
@@ -217,6 +219,7 @@ struct SessionIdentity {
     credential: String,
     user_id: String,
     started_at: UnixMillis,
+    token: Option<String>,
 }
 
 fn issue(
@@ -248,6 +251,7 @@ fn claims(admin: &Administrator, identity: SessionIdentity, now: UnixMillis, lif
         csrf: Uuid::new_v4().to_string(),
         standing: identity.fingerprint,
         credential: identity.credential,
+        token: identity.token,
         exp: lifetime.expiry(identity.started_at, now),
     }
 }
@@ -326,7 +330,8 @@ impl Claims {
         let resolver = ResolverSpec::from(self.sub.resolver.as_str());
         let user_id = if is_local_admin_resolver(&resolver) { &self.sub.username } else { &self.sub.user_id };
         let owner = Owner { resolver, user_id: user_id.as_str().into() };
-        AdminSession { id: self.jti.clone(), owner, started_at: self.started_at() }
+        let token = self.token.as_deref().map(Serial::from);
+        AdminSession { id: self.jti.clone(), owner, started_at: self.started_at(), token }
     }
 
     fn is_signed_out(&self, state: &dyn StateRead) -> bool {

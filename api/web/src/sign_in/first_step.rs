@@ -190,12 +190,13 @@ async fn enter_administration(call: &Call, next: &str, credentials: Credentials)
     };
     let request = SecondFactor { administrator: admin.administrator.clone(), otp: None, transaction: None };
     match call.run_as_action(ADMIN_AUDIT_ACTION, request).await? {
-        SecondFactorResult::NotNeeded(_) | SecondFactorResult::Accepted(_) => {
-            return Ok(Ok(start_admin_session(call, &admin, next)));
-        }
+        SecondFactorResult::NotNeeded(_) => return Ok(Ok(start_admin_session(call, &admin, next))),
         SecondFactorResult::Unavailable => return Ok(Err(FormError::Outage)),
         SecondFactorResult::NoToken => return Ok(Err(FormError::NoAdminToken)),
-        SecondFactorResult::Rejected => return Ok(Err(FormError::Password)),
+        // No OTP was sent.
+        SecondFactorResult::Rejected | SecondFactorResult::Accepted(..) => {
+            return Ok(Err(FormError::Password));
+        }
         SecondFactorResult::Needed { .. } => {}
     }
     let (store, keyring) = (call.shared.node.store(), call.shared.node.keyring());

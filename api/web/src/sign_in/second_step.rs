@@ -87,7 +87,9 @@ async fn go_on(call: &mut Call, flow: &Flow, progress: Progress) -> Result<Reply
         call.params.get_owned("then").filter(|code| enroll::view::ENROLLABLE_TYPES.contains(&code.as_str()));
     match (flow, &progress.session, then) {
         (Flow::Admin { next, password }, ..) => {
-            Ok(promote_proof(call, &password.as_ref().ok_or(NO_SESSION)?.claims, next))
+            let mut claims = password.as_ref().ok_or(NO_SESSION)?.claims.clone();
+            claims.token = progress.admin_token.as_ref().map(ToString::to_string);
+            Ok(promote_proof(call, &claims, next))
         }
         (Flow::Oidc(request), ..) => proceed(call, request, progress).await,
         (_, None, Some(code)) if enroll::view::needs_no_input(&code) => {

@@ -20,17 +20,15 @@ use crate::decide::person::account_status::{BlockReason, reported_restriction};
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
 use crate::decide::rights::grants::{lacks_role, local_account};
-use crate::decide::stored::session_check::{self, CheckedSession, ask_password_version};
-use crate::decision::facts::{AdminSession, Administrator, Question};
-use crate::decision::{LoginSubject, Refusal, Stop};
+use crate::decide::stored::session_check::ask_password_version;
+use crate::decision::facts::{Administrator, Question};
+use crate::decision::{LoginSubject, Stop};
 use crate::record::{EntryPoint, Key, Record, RevocationV1};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::secret::{
-    Keyring, Purpose, SIGNING_KEY_NAME, SealError, SecretText, constant_time_eq, hmac_sha256,
-};
+use crate::secret::{Keyring, Purpose, SIGNING_KEY_NAME, SealError, SecretText, hmac_sha256};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
-use crate::user::{AdminLogin as Login, Owner, ResolverSpec, UserEntry, UserId};
+use crate::user::{AdminLogin as Login, Owner, ResolverSpec, Serial, UserEntry, UserId};
 
 /// A dummy hash that is checked for unknown local administrators, so that timing does not reveal which ones exist. It
 /// has the same parameters as real hashes (argon2id, 19 MiB, 2 passes), and no known password matches it.
@@ -64,6 +62,8 @@ pub struct AuthenticatedAdmin {
     pub credential: Option<SecretText>,
     pub user_id: UserId,
     pub at: UnixMillis,
+    /// The second factor, once it has been checked.
+    pub token: Option<Serial>,
 }
 
 impl Request for AdminLogin {
@@ -207,6 +207,7 @@ impl AdminLogin {
                 credential: None,
                 user_id,
                 at,
+                token: None,
             }));
         }
         let UserLookup::Entry(entry) = user_by_login(cx, spec, &self.login)? else { return Ok(None) };
@@ -238,6 +239,7 @@ impl AdminLogin {
             credential,
             user_id: owner.user_id,
             at,
+            token: None,
         }))
     }
 
@@ -303,7 +305,7 @@ impl Request for RevokeSession {
     }
 }
 
-fn revoke(cx: &mut Context<'_>, jti: &str, expires_at: UnixMillis) {
+pub(crate) fn revoke(cx: &mut Context<'_>, jti: &str, expires_at: UnixMillis) {
     cx.view.put(Key::Revocation(jti.into()), Record::Revocation(RevocationV1 { expires_at }));
 }
 
@@ -337,71 +339,6 @@ pub fn session_fingerprint(
     Some(HEXLOWER.encode(fingerprint.first_chunk::<8>()?))
 }
 
-/// Runs the session check for an administrator from a resolver.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RevalidateAdmin {
-    pub administrator: Administrator,
-    pub session: AdminSession,
-    /// The session's [`credential_fingerprint`], or empty if it has none yet.
-    pub credential: String,
-    /// See [`RevokeSession::expires_at`].
-    pub expires_at: UnixMillis,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AdminStatus {
-    /// The account is gone, disabled or expired, or has a new password.
-    Inactive,
-    /// Contains the data that a new login would return.
-    Active(AuthenticatedAdmin),
-}
-
-impl Request for RevalidateAdmin {
-    type Reply = AdminStatus;
-    const AUDITED: bool = false;
-    // This request usually commits nothing, so it needs a read barrier to see the latest state.
-    const NEEDS_READ_BARRIER: bool = true;
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<AdminStatus, Stop> {
-        // Every call checks the administrator's permissions itself.
-        let Some(user) = session_check::check(cx, self, |_, _| Ok(true))? else {
-            return Ok(AdminStatus::Inactive);
-        };
-        authenticated(cx, &user).map(AdminStatus::Active)
-    }
-}
-
-impl CheckedSession for RevalidateAdmin {
-    fn find_user(&self, cx: &mut Context<'_>) -> Result<Option<KnownUser>, Stop> {
-        let Administrator { login, resolver, .. } = &self.administrator;
-        let user = match find_account(cx, resolver, login) {
-            // Nobody can log in with an ambiguous name.
-            Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => None,
-            found => found?,
-        };
-        Ok(user.filter(|user| user.owner.user_id == self.session.owner.user_id))
-    }
-
-    fn password_account(&self, _: &mut Context<'_>, user: &KnownUser) -> Option<Owner> {
-        (!self.credential.is_empty()).then(|| user.owner.clone())
-    }
-
-    fn has_password_version(
-        &self,
-        cx: &mut Context<'_>,
-        account: &Owner,
-        current: &SecretText,
-    ) -> Result<bool, Stop> {
-        let key = signing_key(cx.view.untracked_state(), cx.facts.keyring)?;
-        let current = key.map(|key| credential_fingerprint(&key, &credential_of(account, current)));
-        Ok(current.is_some_and(|current| constant_time_eq(current.as_bytes(), self.credential.as_bytes())))
-    }
-
-    fn end(&self, cx: &mut Context<'_>) {
-        revoke(cx, &self.session.id, self.expires_at);
-    }
-}
-
 /// Looks up an administrator in one resolver. Others may have a different user of the same name.
 pub(crate) fn find_account(
     cx: &mut Context<'_>,
@@ -426,13 +363,14 @@ pub(crate) fn admit_without_password(
     Ok(AuthenticatedAdmin { at: next_timestamp(cx, &user.owner), ..authenticated(cx, user)? })
 }
 
-fn authenticated(cx: &mut Context<'_>, user: &KnownUser) -> Result<AuthenticatedAdmin, Stop> {
+pub(crate) fn authenticated(cx: &mut Context<'_>, user: &KnownUser) -> Result<AuthenticatedAdmin, Stop> {
     let is_local = is_local_admin_resolver(&user.owner.resolver);
     Ok(AuthenticatedAdmin {
         administrator: administrator_from_entry(&user.entry, &user.submitted_login, &user.owner.resolver),
         credential: if is_local { None } else { credential(cx, &user.owner)? },
         user_id: user.owner.user_id.clone(),
         at: cx.facts.now,
+        token: None,
     })
 }
 
@@ -442,7 +380,7 @@ fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>,
     Ok(ask_password_version(cx, owner)?.map(|version| credential_of(owner, &version)))
 }
 
-fn credential_of(owner: &Owner, password_version: &SecretText) -> SecretText {
+pub(crate) fn credential_of(owner: &Owner, password_version: &SecretText) -> SecretText {
     SecretText::new(format!("{}\n{}", password_version.expose(), owner.user_id))
 }
 

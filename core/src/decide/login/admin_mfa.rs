@@ -17,6 +17,7 @@ use crate::decision::Stop;
 use crate::decision::facts::Administrator;
 use crate::record::{EntryPoint, Key};
 use crate::secret::SecretText;
+use crate::user::Serial;
 
 /// The password step of a sign-in. Its audit row counts as the sign-in only if [`SecondFactor`] will add none.
 #[derive(Clone, Debug)]
@@ -58,7 +59,7 @@ pub struct SecondFactor {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecondFactorResult {
     NotNeeded(Grant),
-    Accepted(Grant),
+    Accepted(Grant, Serial),
     Rejected,
     /// The resolver or the server that checks the OTP gave no answer.
     Unavailable,
@@ -128,7 +129,10 @@ impl Request for SecondFactor {
                 cx.skip_commit();
                 SecondFactorResult::NotNeeded(grant)
             }
-            (Some((grant, _)), _) => SecondFactorResult::Accepted(grant),
+            (Some((grant, Evidence::Token(serial))), _) => {
+                SecondFactorResult::Accepted(grant, serial.clone())
+            }
+            (Some((_, Evidence::Upstream(_) | Evidence::Exemption)), _) => SecondFactorResult::Rejected,
             (None, Some(challenge)) => SecondFactorResult::Needed {
                 prompt: challenge.message.to_string(),
                 transaction: Some(challenge.transaction_id.to_string()),
@@ -194,7 +198,7 @@ mod tests {
             SecondFactorResult::Rejected,
             "the code was already used"
         );
-        assert!(matches!(submit_second_factor(&mut state, Some(CODES[1])), SecondFactorResult::Accepted(_)));
+        assert!(matches!(submit_second_factor(&mut state, Some(CODES[1])), SecondFactorResult::Accepted(..)));
         assert_eq!(submit_second_factor(&mut state, Some(CODES[1])), SecondFactorResult::Rejected);
     }
 }

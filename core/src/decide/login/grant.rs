@@ -4,6 +4,7 @@
 //! `Admission::grant` turns into a [`Grant`].
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use super::application;
 use super::authorize::{LoginUser, may_log_in, policy_violation};
@@ -22,7 +23,8 @@ use crate::decide::person::required::{has_lost_forwarding, is_forwarding_blocked
 use crate::decide::protection;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::{Refusal, Stop};
-use crate::record::{EntryPoint, ReplyV1, UsageV1};
+use crate::record::token_info::is_valid_at;
+use crate::record::{EntryPoint, ReplyV1, TokenV1, UsageV1};
 use crate::user::{RealmName, Serial};
 
 /// A successful login. No other module can construct one.
@@ -244,6 +246,34 @@ pub(crate) fn still_holds(cx: &mut Context<'_>, user: &KnownUser, evidence: &Evi
         Evidence::Password | Evidence::Exemption => Some(FailureReason::NoMatchingToken),
     };
     Ok(objection.inspect(|reason| cx.record_failure_reason(*reason)).is_none())
+}
+
+/// Returns true if an administrator's sign-in with this token would still be granted, from the caller's address.
+pub(crate) fn admin_sign_in_holds(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serial: Option<&Serial>,
+) -> Result<bool, Stop> {
+    let mut subject = LoginUser::known(user.clone());
+    subject.is_admin_login = true;
+    if !is_in_grace_period(cx, &user.owner) && !may_log_in(cx, &subject)? {
+        return Ok(false);
+    }
+    let Some((serial, token)) = serial.and_then(|serial| Some((serial, cx.view.token(serial)?))) else {
+        return Ok(true);
+    };
+    Ok(!has_lapsed(cx, user, serial)? && policy_violation(cx, &subject, serial, token.token_type)?.is_none())
+}
+
+/// Returns true if a session's token has stopped working without being changed, as when it expires.
+///
+/// A change ends sessions by itself, except the one that makes it, so that its user can replace the token.
+pub(crate) fn has_lapsed(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<bool, Stop> {
+    let is_own = |token: &Arc<TokenV1>| {
+        token.active && token.owner.as_ref().is_some_and(|owner| user.matches_owner(owner))
+    };
+    let Some(token) = cx.view.token(serial).filter(is_own) else { return Ok(false) };
+    Ok(!is_valid_at(&token.info, cx.facts.now) || BlockReason::check_token(cx, Some(user), serial)?.is_some())
 }
 
 /// Returns the reason if the token cannot back a session or a forwarded login at the login's application.

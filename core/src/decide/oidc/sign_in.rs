@@ -24,7 +24,7 @@ use crate::record::{
     UserSession,
 };
 use crate::time::UnixMillis;
-use crate::user::TransactionId;
+use crate::user::{Serial, TransactionId};
 
 /// How long the second factor may follow the password.
 const PENDING_SECONDS: u64 = 600;
@@ -35,6 +35,8 @@ pub struct Progress {
     pub session: Option<IssuedSession>,
     /// `None` while the second factor is missing.
     pub exit: Option<Exit>,
+    /// The token that has completed an administrator's sign-in.
+    pub admin_token: Option<Serial>,
 }
 
 /// The first step: a password, or a passkey alone.
@@ -49,7 +51,7 @@ impl Request for OidcSignIn {
             Ok(request) => request,
             Err(exit) => {
                 cx.skip_commit();
-                return Ok(Ok(Progress { session: None, exit: Some(exit) }));
+                return Ok(Ok(Progress { exit: Some(exit), ..Progress::default() }));
             }
         };
         match &self.1 {
@@ -57,7 +59,7 @@ impl Request for OidcSignIn {
                 if let Some(user) = fields.check_at_application(cx)? {
                     let shown = of_password(cx, &user, None)?;
                     let session = Some(start(cx, &self.0, &user, None, shown));
-                    return Ok(Ok(Progress { session, exit: None }));
+                    return Ok(Ok(Progress { session, ..Progress::default() }));
                 }
             }
             Credentials::Passkey(passkey) => {
@@ -164,7 +166,7 @@ pub(super) fn complete(
     } else {
         issue_code(cx, request, session, grant)
     };
-    Ok(Progress { session: Some(issued), exit: Some(exit) })
+    Ok(Progress { session: Some(issued), exit: Some(exit), admin_token: None })
 }
 
 /// Stores a session under a new secret, so that a cookie that was planted earlier gains nothing.

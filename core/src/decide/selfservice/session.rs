@@ -12,7 +12,7 @@ use crate::decide::login::admin_factors::Requirement;
 use crate::decide::login::application::has_pin;
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
-use crate::decide::login::grant::{Evidence, Grant, lasting_objection};
+use crate::decide::login::grant::{Evidence, Grant, has_lapsed, lasting_objection};
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::person::enrollment::{Enrollment, has_factor_in_realm};
 use crate::decide::pin::otp_pin_mode;
@@ -127,7 +127,11 @@ impl Session {
         if *kind == SessionKind::Userservice && *record.client != cx.facts.caller.client {
             return Err(Refusal::NoSession.into());
         }
-        let rule = |cx: &mut Context<'_>, user: &KnownUser| would_be_issued(cx, user, &record);
+        let shown = proof.as_ref().and_then(|proof| proof.factor.as_ref()?.serial.as_ref());
+        let rule = |cx: &mut Context<'_>, user: &KnownUser| {
+            Ok(would_be_issued(cx, user, &record)?
+                && !shown.map_or(Ok(false), |serial| has_lapsed(cx, user, serial))?)
+        };
         let user =
             session_check::check(cx, &StoredSession(&key, &record), rule)?.ok_or(Refusal::NoSession)?;
         cx.session = Some(key.clone());

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use tessera_core::decide::admin_sign_in::recheck::{AdminStatus, RevalidateAdmin};
 use tessera_core::decide::admins::end_all_sessions::is_signed_out;
-use tessera_core::decide::admins::session::{AdminLogin, AdminStatus, RevalidateAdmin};
+use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
@@ -234,7 +235,7 @@ fn administrators_cannot_sign_in_or_keep_their_session() {
     let login = AdminLogin { login: "dora".to_owned(), password: "pw-dora".into() };
     let admin = site.state.run(&login).unwrap().unwrap();
     let owner = Owner { resolver: admin.administrator.resolver.clone(), user_id: admin.user_id };
-    let session = AdminSession { id: "one".to_owned(), owner, started_at: admin.at };
+    let session = AdminSession { id: "one".to_owned(), owner, started_at: admin.at, token: None };
     let other = AdminSession { id: "other".to_owned(), ..session.clone() };
     let expires_at = site.state.now.plus_seconds(60);
     let recheck = RevalidateAdmin {

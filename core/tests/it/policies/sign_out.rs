@@ -23,7 +23,7 @@ impl Site {
         let request = AdminLogin { login: login.to_owned(), password: format!("pw-{login}").as_str().into() };
         let signed_in = self.state.run(&request).unwrap().unwrap();
         let owner = Owner { resolver: signed_in.administrator.resolver, user_id: signed_in.user_id };
-        AdminSession { id: id.to_owned(), owner, started_at: signed_in.at }
+        AdminSession { id: id.to_owned(), owner, started_at: signed_in.at, token: None }
     }
 
     fn are_signed_out<const N: usize>(&self, sessions: [&AdminSession; N]) -> [bool; N] {

@@ -91,7 +91,8 @@ fn an_open_session_does_not_get_the_role_of_the_logins_next_holder() {
     sign_in(&mut state, "alice", "alice-password").unwrap();
     for (id, is_allowed) in [("u9", true), ("u1", false)] {
         let owner = Owner { resolver: TestState::spec("staff"), user_id: id.into() };
-        state.caller.session = Some(AdminSession { id: "a".into(), owner, started_at: state.now });
+        state.caller.session =
+            Some(AdminSession { id: "a".into(), owner, started_at: state.now, token: None });
         assert_eq!(state.run(&ListRoles).is_ok(), is_allowed);
     }
 }

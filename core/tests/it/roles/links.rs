@@ -16,7 +16,8 @@ fn invite(state: &mut TestState, id: &str, invited: &str) -> SessionCredential {
     state.set("selfservice.url", "https://otp.example.com");
     let resolver = state.caller.administrator.clone().unwrap().resolver;
     let owner = Owner { resolver, user_id: id.into() };
-    state.caller.session = Some(AdminSession { id: "1".to_owned(), owner, started_at: state.now });
+    state.caller.session =
+        Some(AdminSession { id: "1".to_owned(), owner, started_at: state.now, token: None });
     let token = Init { user: UserParams::login(invited), ..Init::default() };
     let link = state.run(&Invite { token, send_email: false }).unwrap().link;
     state.caller.session = None;

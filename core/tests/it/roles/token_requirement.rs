@@ -127,6 +127,7 @@ fn the_first_token_ends_the_other_sessions() {
     let mut state = cluster();
     let resolver = state.caller.administrator.clone().unwrap().resolver;
     let [own, other] = ["own", "other"].map(|id| AdminSession {
+        token: None,
         id: id.into(),
         owner: Owner { resolver: resolver.clone(), user_id: "admin".into() },
         started_at: state.now,
@@ -145,7 +146,7 @@ fn a_session_ends_when_its_exemption_is_withdrawn_or_narrowed() {
         state.run(&exemption("eve", "linotp_admins")).unwrap();
         let resolver = state.caller.administrator.clone().unwrap().resolver;
         let owner = Owner { resolver, user_id: "eve".into() };
-        let session = AdminSession { id: "eves".into(), owner, started_at: state.now };
+        let session = AdminSession { id: "eves".into(), owner, started_at: state.now, token: None };
         state.run(&SetPolicy { client: Some(client.into()), ..exemption(users, "linotp_admins") }).unwrap();
         assert_eq!(is_signed_out(&state, &session), has_ended, "{users} {client}");
     }

@@ -80,7 +80,8 @@ pub(crate) async fn sign_in(
     let request =
         SecondFactor { administrator: admin.administrator.clone(), otp, transaction: transaction.flatten() };
     Ok(match call.run(request).await? {
-        SecondFactorResult::NotNeeded(_) | SecondFactorResult::Accepted(_) => Ok(admin),
+        SecondFactorResult::NotNeeded(_) => Ok(admin),
+        SecondFactorResult::Accepted(_, serial) => Ok(AuthenticatedAdmin { token: Some(serial), ..admin }),
         SecondFactorResult::Rejected => Err(BAD_CREDENTIALS),
         SecondFactorResult::Unavailable => return Err(outage()),
         SecondFactorResult::NoToken => Err(NEEDS_TOKEN),

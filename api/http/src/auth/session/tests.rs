@@ -49,6 +49,7 @@ fn admin() -> Administrator {
 
 fn identity() -> SessionIdentity {
     SessionIdentity {
+        token: None,
         jti: "a session".to_owned(),
         fingerprint: String::new(),
         credential: String::new(),

@@ -131,9 +131,10 @@ async fn invite(call: &Call, holder: HolderParams) -> Result<Option<Reply>, Fail
 
 /// Starts a new session, because changing the password ended the current one.
 async fn sign_in_again(call: &Call, request: AdminLogin) -> Result<Reply, Failure> {
-    let Some(admin) = call.run_as_action("admin/login", request).await? else {
+    let Some(mut admin) = call.run_as_action("admin/login", request).await? else {
         return Ok(see_other("/manage/login"));
     };
+    admin.token = call.caller.session.as_ref().and_then(|session| session.token.clone());
     let shared = &call.shared;
     let rights = shared.node.rights_of(&call.caller).await?.unwrap_or_default();
     let page = if rights.has_right_in_any_realm("system/read") { PAGE } else { Section::Dashboard.url() };

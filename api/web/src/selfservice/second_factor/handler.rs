@@ -83,8 +83,11 @@ pub(crate) async fn run_step(
             verification.serial = token.map(|token| token.row.serial.to_string());
         }
         match flow.run(call, name, verification).await {
-            Ok((VerifyOutcome { accepted: true, new_session, .. }, Progress { session, exit })) => {
-                return Ok(Step::Accepted(Progress { session: session.or(new_session), exit }));
+            Ok((VerifyOutcome { accepted: true, new_session, .. }, progress)) => {
+                return Ok(Step::Accepted(Progress {
+                    session: progress.session.or(new_session),
+                    ..progress
+                }));
             }
             Ok((VerifyOutcome { is_outage: true, .. }, _)) => error = FormError::Outage,
             Ok((outcome, _)) => {

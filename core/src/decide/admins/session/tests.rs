@@ -1,9 +1,12 @@
 use std::sync::Arc;
 
 use super::*;
+use crate::decide::admin_sign_in::recheck::{AdminStatus, RevalidateAdmin};
 use crate::decide::cluster::bootstrap::Bootstrap;
 use crate::decide::fixtures::{root_admin, state_with_admins};
 use crate::decide::test_state::TestState;
+use crate::decision::Refusal;
+use crate::decision::facts::AdminSession;
 use crate::decision::facts::Answer;
 use crate::record::RealmV1;
 use crate::user::RealmName;
@@ -135,7 +138,7 @@ fn session_of(state: &mut TestState, admin: &AuthenticatedAdmin, id: &str) -> Re
     let owner = Owner { resolver: admin.administrator.resolver.clone(), user_id: admin.user_id.clone() };
     RevalidateAdmin {
         administrator: admin.administrator.clone(),
-        session: AdminSession { id: id.to_owned(), owner, started_at: admin.at },
+        session: AdminSession { id: id.to_owned(), owner, started_at: admin.at, token: None },
         credential: credential_fingerprint(&key, admin.credential.as_ref().unwrap()),
         expires_at: state.now.plus_seconds(1800),
     }

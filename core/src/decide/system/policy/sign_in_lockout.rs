@@ -1,9 +1,15 @@
 //! Keeps `authorize` policies from barring the administrators who could change them again.
 //!
-//! A prohibition is refused. An allow list only gets a warning, because scripts build one a policy at a time.
+//! A change that would end the caller's own session is refused, and so is a prohibition for all local Owners. An allow list
+//! without them only gets a warning, because scripts build one a policy at a time.
 
+use std::sync::Arc;
+
+use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::admins::roles::store::resulting_policies;
+use crate::decide::admins::session::find_account;
+use crate::decide::login::grant::admin_sign_in_holds;
 use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::{Grants, local_admins, local_identity};
@@ -17,7 +23,7 @@ use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::PolicyName;
 
 pub const SIGN_IN_WARNING: &str = "this change bars you or every local Owner from signing in from your address; \
-    check the authorize policies for linotp_admins before your session ends";
+    check the authorize policies for linotp_admins";
 
 #[derive(PartialEq, Eq)]
 enum Access {
@@ -30,9 +36,11 @@ enum Access {
 pub(crate) fn check_sign_in(cx: &mut Context<'_>) -> Result<(), Stop> {
     let (before, changes) = (cx.view.configuration(), pending_policies(cx));
     let mut versions = changes.iter().flat_map(|(name, new)| new.iter().chain(before.policies.get(name)));
-    if versions.any(|policy| policy.scope == Some(AUTHORIZE.scope))
-        && let after = resulting_policies(cx)
-        && let Access::Prohibited(name) = owner_access(cx, &after)?
+    if !versions.any(|policy| policy.scope == Some(AUTHORIZE.scope)) {
+        return Ok(());
+    }
+    let after = resulting_policies(cx);
+    if let Access::Prohibited(name) = owner_access(cx, &after)?
         && !matches!(owner_access(cx, &before.policies)?, Access::Prohibited(_))
     {
         return Err(Refusal::Conflict(format!(
@@ -41,7 +49,33 @@ pub(crate) fn check_sign_in(cx: &mut Context<'_>) -> Result<(), Stop> {
         ))
         .into());
     }
+    if ends_own_session(cx, Arc::new(before.with_policy_changes(&changes)))? {
+        return Err(Refusal::Conflict(
+            "administrators might lock themselves out: this change would end your own session; allow your own sign-in \
+             first, or send enforce=true to apply the change anyway"
+                .to_owned(),
+        )
+        .into());
+    }
     Ok(())
+}
+
+fn ends_own_session(cx: &mut Context<'_>, after: Arc<Configuration>) -> Result<bool, Stop> {
+    let (Some(admin), Some(session)) = (&cx.facts.caller.administrator, &cx.facts.caller.session) else {
+        return Ok(false);
+    };
+    let (before, audit, login) = (cx.view.configuration(), cx.audit.clone(), std::mem::take(&mut cx.login));
+    cx.view.override_configuration(after);
+    let holds = find_account(cx, &admin.resolver, &admin.login).and_then(|user| {
+        user.map_or(Ok(true), |user| admin_sign_in_holds(cx, &user, session.token.as_ref()))
+    });
+    cx.view.override_configuration(before);
+    (cx.audit, cx.login) = (audit, login);
+    match holds {
+        // Contradicting policies reject the sign-in too.
+        Err(Stop::Refuse(_)) => Ok(true),
+        holds => Ok(!holds?),
+    }
 }
 
 /// Returns true if the caller, or the last local Owner, can sign in now but could not under the new policies.

@@ -241,6 +241,7 @@ impl Site {
         self.state
             .run(&InAdminSignIn { administrator: hans_as_administrator(), transaction, action })
             .unwrap_or_default()
+            .0
     }
 
     /// Runs the second step of the administrators' page.
@@ -312,7 +313,7 @@ impl Site {
         [PIN, ""].into_iter().any(|pin| {
             matches!(
                 self.try_admin_sign_in("res1", &[pin, &code].concat()),
-                Ok(SecondFactorResult::Accepted(_))
+                Ok(SecondFactorResult::Accepted(..))
             )
         })
     }

@@ -81,7 +81,7 @@ const LOGINS: [(&str, Login); 7] = [
         site.state.change_token("H1", |token| token.realms = vec!["r1".into(), ADMIN_REALM.into()]);
         matches!(
             site.with_client(from).admin_sign_in("res1", &[PIN, otp].concat()),
-            SecondFactorResult::Accepted(_)
+            SecondFactorResult::Accepted(..)
         )
     }),
 ];

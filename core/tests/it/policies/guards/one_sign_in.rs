@@ -152,6 +152,7 @@ fn the_admin_page_asks_for_the_pin_only_of_tokens_that_need_it() {
             site.state
                 .run(&request)
                 .unwrap()
+                .0
                 .second_factors
                 .iter()
                 .map(|token| (token.token_type, token.needs_pin)),

@@ -206,7 +206,7 @@ fn in_an_outage_an_administrator_needs_a_token_and_may_use_it() {
     assert_eq!(site.admin_sign_in("new", ""), SecondFactorResult::NoToken);
     site.as_admin("superadmin").enroll("H2", PIN, "hans", "pilot");
     site.state.change_token("H2", |token| token.realms.push(ADMIN_REALM.into()));
-    assert!(matches!(site.admin_sign_in("new", &pin_and_otp(0)), SecondFactorResult::Accepted(_)));
+    assert!(matches!(site.admin_sign_in("new", &pin_and_otp(0)), SecondFactorResult::Accepted(..)));
 }
 
 #[test]

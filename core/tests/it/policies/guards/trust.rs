@@ -44,7 +44,7 @@ pub(super) fn issue(site: &mut Site, serial: &str, realm: &str) {
 }
 
 pub(super) fn signs_in(site: &mut Site, pin: &str, otp: &str) -> bool {
-    matches!(site.admin_sign_in("res1", &[pin, otp].concat()), SecondFactorResult::Accepted(_))
+    matches!(site.admin_sign_in("res1", &[pin, otp].concat()), SecondFactorResult::Accepted(..))
 }
 
 pub(super) struct StolenToken {

@@ -90,7 +90,7 @@ impl Owner {
     fn admin_sign_in(&mut self, world: &mut World) {
         if world.tokens.contains(&"H1") {
             let step = world.site.admin_sign_in("res1", &format!("{PIN}{}", self.next_code()));
-            self.record_outcome(world, matches!(step, SecondFactorResult::Accepted(_)), EntryPoint::Admin);
+            self.record_outcome(world, matches!(step, SecondFactorResult::Accepted(..)), EntryPoint::Admin);
         }
     }
 

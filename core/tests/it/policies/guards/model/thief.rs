@@ -203,7 +203,7 @@ impl Thief {
         // The request is rejected if the thief has used up the quota of push prompts.
         let step = world.site.try_admin_sign_in("res1", &otp);
         world.require(
-            !matches!(step, Ok(SecondFactorResult::Accepted(_) | SecondFactorResult::NotNeeded(_))),
+            !matches!(step, Ok(SecondFactorResult::Accepted(..) | SecondFactorResult::NotNeeded(_))),
             "the thief is an administrator",
         );
     }
