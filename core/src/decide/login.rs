@@ -15,6 +15,7 @@ mod auth_cache;
 pub mod authorize;
 pub(crate) mod autoassign;
 pub(crate) mod autoenroll;
+mod challenge_password;
 mod chap;
 mod check_request;
 mod credential;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use crate::context::Context;
 use crate::policy::Policy;
 use crate::policy::catalogue::authentication::OTPPIN;
-use crate::record::{FirstFactor, Key, Record, SignedOutV1};
+use crate::record::{Key, Record, SignedOutV1};
 use crate::state::txn::Revision;
 use crate::user::{ApplicationName, PolicyName};
 
@@ -54,22 +54,13 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
             markers.insert(marker_key(None));
         } else if let Key::Application(name) = key
             && let Some(old) = before.applications.get(name)
-            && first_factor(written()) != Some(old.record.first_factor)
+            && written()
+                .and_then(|new| new.to_application())
+                .is_none_or(|new| new.first_factor != old.record.first_factor)
         {
             markers.insert(marker_key(Some(name)));
         }
     }
     let marker = SignedOutV1 { at: cx.facts.now, expires_at: cx.facts.now.plus_seconds(MARKER_SECONDS) };
     markers.into_iter().for_each(|key| cx.view.put(key, Record::SignedOut(marker)));
-}
-
-fn first_factor(application: Option<Record>) -> Option<FirstFactor> {
-    if let Some(Record::ApplicationV2(application)) = &application {
-        return Some(application.base.first_factor);
-    }
-    if let Some(Record::Application(application)) = application {
-        Some(application.first_factor)
-    } else {
-        None
-    }
 }

@@ -12,7 +12,8 @@ use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decide::person::block;
 use crate::decision::Stop;
 use crate::record::{BlockV1, ChallengeOriginV1, EntryPoint};
-use crate::user::TransactionId;
+use crate::time::UnixMillis;
+use crate::user::{Owner, TransactionId};
 
 /// The other server does not say when its challenge expires.
 pub(crate) const LIFETIME_SECONDS: u64 = 3600;
@@ -42,6 +43,13 @@ pub(crate) fn find(
     };
     let is_ended = blocks.is_some_and(|blocks| blocks.realms.values().any(is_later));
     (found.entry == entry && cx.facts.now < found.expires_at && !is_ended).then_some(found)
+}
+
+/// Returns the account that has opened a transaction, here or on another server, and when its record expires.
+pub(crate) fn opening_account(cx: &mut Context<'_>, transaction: &str) -> Option<(Owner, UnixMillis)> {
+    let found =
+        origin::load(cx, &transaction.into()).or_else(|| origin::load(cx, &origin_id(transaction)))?;
+    Some((found.user.as_ref()?.0.clone(), found.expires_at))
 }
 
 pub(crate) fn belongs_to(origin: &ChallengeOriginV1, user: &KnownUser) -> bool {

@@ -129,9 +129,7 @@ impl Request for SecondFactor {
                 cx.skip_commit();
                 SecondFactorResult::NotNeeded(grant)
             }
-            (Some((grant, Evidence::Token(serial))), _) => {
-                SecondFactorResult::Accepted(grant, serial.clone())
-            }
+            (Some((grant, Evidence::Token(serial))), _) => SecondFactorResult::Accepted(grant, serial),
             (Some((_, Evidence::Upstream(_) | Evidence::Exemption)), _) => SecondFactorResult::Rejected,
             (None, Some(challenge)) => SecondFactorResult::Needed {
                 prompt: challenge.message.to_string(),

@@ -8,13 +8,13 @@
 //! 6. Grant the login.
 //! 7. Add what the client is told besides the result, and store the reply.
 
-use super::application;
 use super::authorize::LoginUser;
 use super::detail::add_detail;
 use super::grant::{Claim, admit};
 use super::idempotency::{Retry, with_idempotency};
 use super::radius_attributes::add_attributes;
 use super::verdict::{LoginOutcome, LoginStatus, Verdict};
+use super::{application, challenge_password};
 use crate::audit::source::SourceNote;
 use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, CallingStation, LoginSource};
@@ -38,11 +38,13 @@ pub(crate) struct Login<'a> {
     pub(crate) retry: Option<Retry<'a>>,
     /// For the audit row, also of a retry.
     pub(crate) note: Option<String>,
+    /// The transaction that a caller's request answers.
+    pub(crate) transaction: Option<&'a str>,
 }
 
 impl<'a> Login<'a> {
     pub(crate) const fn new(source: &'a LoginSource, extras: Extras) -> Self {
-        Self { source, extras, retry: None, note: None }
+        Self { source, extras, retry: None, note: None, transaction: None }
     }
 
     /// `find` returns `None` for a request that names nobody who could log in. It passes `T` on to `check`.
@@ -57,9 +59,14 @@ impl<'a> Login<'a> {
             let Some((claim, found)) = find(cx)? else { return Ok(LoginOutcome::default()) };
             let auth = AuthContext::new(cx, self.source, claim.user.as_known_user());
             let mut outcome = LoginOutcome::default();
-            if let Some(admission) = admit(cx, auth, &claim)? {
+            if let Some(admission) = admit(cx, auth, &claim)?
+                && self.transaction.map_or(Ok(true), |id| challenge_password::still_holds(cx, id))?
+            {
                 outcome.is_admitted = true;
                 outcome.verdict = check(cx, auth, &claim.user, found)?;
+                if auth.entry.rules().is_relayed {
+                    challenge_password::remember(cx, &outcome.verdict)?;
+                }
                 outcome.token.clone_from(&outcome.verdict.token);
                 if let Some(evidence) = outcome.verdict.evidence().cloned() {
                     match admission.grant(cx, &evidence)? {

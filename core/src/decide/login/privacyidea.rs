@@ -120,7 +120,11 @@ impl Request for PrivacyideaCheck {
 
 fn log_in(cx: &mut Context<'_>, sent: &Check) -> Result<LoginOutcome, Stop> {
     let source = privacyidea_source(&sent.source);
-    let login = Login { retry: Retry::with_names(sent, "plugin"), ..Login::new(&source, Extras::Detail) };
+    let login = Login {
+        retry: Retry::with_names(sent, "plugin"),
+        transaction: sent.transaction_id.as_deref(),
+        ..Login::new(&source, Extras::Detail)
+    };
     let mut outcome = login.run(
         cx,
         |cx| {

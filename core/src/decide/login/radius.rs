@@ -104,6 +104,7 @@ impl Request for RadiusLogin {
         let login = Login {
             retry: Retry::of(&check, kind),
             note: self.nas_identifier.as_ref().map(|identifier| format!("NAS-Identifier {identifier}")),
+            transaction: check.transaction_id.as_deref(),
             ..Login::new(&check.source, Extras::RadiusAttributes)
         };
         let outcome = login.run(

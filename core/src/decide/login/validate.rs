@@ -94,7 +94,11 @@ impl Request for Check {
 
 impl Check {
     pub(super) fn to_login<'a>(&'a self, retry: Option<Retry<'a>>) -> Login<'a> {
-        Login { retry, ..Login::new(&self.source, Extras::Detail) }
+        Login {
+            retry,
+            transaction: self.transaction_id.as_deref(),
+            ..Login::new(&self.source, Extras::Detail)
+        }
     }
 
     pub(super) fn log_in(&self, cx: &mut Context<'_>, login: Login<'_>) -> Result<LoginOutcome, Stop> {
