@@ -4,7 +4,7 @@ use axum::body::Body;
 use http::Request;
 use serde_json::json;
 
-use crate::server::{Admin, Server, TestResponse};
+use crate::server::{Admin, Server, TestResponse, form_request};
 
 const PROBLEM: &str = "application/problem+json";
 
@@ -133,6 +133,11 @@ async fn every_policy_call_warns_if_it_bars_the_owner() {
         |user| format!("name={user}&user={user}&scope=authorization&action=authorize&realm=linotp_admins");
     let file =
         "file=[eve]%0Auser=eve%0Ascope=authorization%0Aaction=authorize%0Arealm=linotp_admins%0Aactive=True";
+    let refused = admin.post("/system/setPolicy", &allow("eve")).await.json();
+    assert!(refused["result"]["error"]["message"].to_string().contains("your own session"), "{refused}");
+    // A job has no session to lose.
+    let key = admin.post("/admins/keys/create", "name=job&scope=system").await.value();
+    let key = format!("Bearer {}", key["key"].as_str().unwrap());
     for (call, form, warns) in [
         ("setPolicy", allow("eve").as_str(), true),
         ("setPolicy", allow("admin").as_str(), false),
@@ -140,12 +145,15 @@ async fn every_policy_call_warns_if_it_bars_the_owner() {
         ("delPolicy", "name=eve", false),
         ("importPolicy", file, true),
     ] {
-        let reply = admin.post(&format!("/system/{call}"), form).await.json();
+        let request = form_request(&format!("/system/{call}")).header("authorization", &key);
+        let reply = server.send(request.body(Body::from(form.to_owned())).unwrap()).await.json();
         assert_eq!(
             reply["detail"]["warnings"].to_string().contains("from signing in"),
             warns,
             "{call}: {reply}"
         );
+        let is_signed_in = admin.get("/system/getRealms").await.status.is_success();
+        assert_eq!(is_signed_in, !warns, "the open session after {call} {form}");
     }
 }
 

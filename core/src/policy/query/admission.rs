@@ -24,7 +24,7 @@ impl PolicySet {
     /// Returns true if policies allow only certain logins, and none of them covers this realm.
     pub(crate) fn shuts_out(&self, realm: &str, resolvers: &[ResolverSpec]) -> bool {
         let policies = self.candidates(AUTHORIZE.scope, Some(AUTHORIZE.name));
-        policies.iter().any(|policy| policy.starts_allow_list())
+        policies.iter().any(|policy| policy.starts_allow_list() && policy.governs_users())
             && !policies.iter().any(|policy| {
                 policy.grants(AUTHORIZE.name)
                     && policy.realm.specificity(realm).is_some()
@@ -32,7 +32,8 @@ impl PolicySet {
             })
     }
 
-    /// Applies the `authorize` policies. Only those that name the admin realm can reject an administrator's sign-in.
+    /// Applies the `authorize` policies. Only those that name the admin realm can reject an administrator's sign-in,
+    /// and those that name no other realm reject nobody else.
     pub fn authorize(
         &self,
         subject: &Subject<'_>,
@@ -40,8 +41,9 @@ impl PolicySet {
         directory: &mut dyn Directory,
     ) -> Result<Authorization<'_>, Stop> {
         let (scope, action) = (AUTHORIZE.scope, AUTHORIZE.name);
-        let governs = |policy: &Policy| {
-            !is_admin_login || policy.realm.specificity(ADMIN_REALM) == Some(Specificity::Exact)
+        let governs = |policy: &Policy| match is_admin_login {
+            true => policy.realm.specificity(ADMIN_REALM) == Some(Specificity::Exact),
+            false => policy.governs_users(),
         };
         let mut governing = self.candidates(scope, Some(action)).iter().filter(|policy| governs(policy));
         let has_allow_list = governing.clone().any(|policy| policy.starts_allow_list());
@@ -74,6 +76,12 @@ pub(super) fn winning_prohibition<'s>(matches: &[Match<'s>], action: &str) -> Op
 }
 
 impl Policy {
+    /// An empty realm column counts, because it is how a migration shuts out everyone.
+    fn governs_users(&self) -> bool {
+        self.realm.specificity(ADMIN_REALM) != Some(Specificity::Exact)
+            || self.realm.names().any(|name| name != ADMIN_REALM)
+    }
+
     /// With a priority, `authorize` only makes an exception to prohibitions.
     pub(crate) fn starts_allow_list(&self) -> bool {
         self.priority.is_none() && self.sets_action(AUTHORIZE.name).unwrap_or(true)

@@ -219,3 +219,10 @@ fn restored_prohibition_follows_a_resolver_that_was_renamed_meanwhile() {
     site.state.run(&RollbackConfig { target, options: ChangeOptions::default() }).unwrap();
     site.check("hans", &pin_and_otp(1), false);
 }
+
+#[test]
+fn an_allow_list_for_administrators_alone_rejects_no_user() {
+    for (realm, is_accepted) in [("linotp_admins", true), ("linotp_admins, r2", false)] {
+        Site::new().policy(ALLOW.realm(realm).user("superadmin")).check("hans", "1234755224", is_accepted);
+    }
+}

@@ -51,7 +51,7 @@ pub(crate) fn check_sign_in(cx: &mut Context<'_>) -> Result<(), Stop> {
     }
     if ends_own_session(cx, Arc::new(before.with_policy_changes(&changes)))? {
         return Err(Refusal::Conflict(
-            "administrators might lock themselves out: this change would end your own session; allow your own sign-in \
+            "administrators might lock themselves out: this change would stop your own session; allow your own sign-in \
              first, or send enforce=true to apply the change anyway"
                 .to_owned(),
         )
