@@ -82,7 +82,9 @@ pub(crate) fn check_aliases(before: &Configuration, after: &Configuration) -> Re
     let added =
         after.realm_aliases.iter().filter(|(alias, realm)| before.realm_aliases.get(alias) != Some(realm));
     for (alias, realm) in added {
-        if let Some(policy) = after.policies.iter().find(|policy| names_realm(policy, alias.as_str())) {
+        // A new policy is checked by itself, and may name an alias as the target of `setrealm`.
+        let mut stored = after.policies.iter().filter(|policy| before.policies.get(&policy.name).is_some());
+        if let Some(policy) = stored.find(|policy| names_realm(policy, alias.as_str())) {
             return Err(Refusal::Conflict(format!(
                 "policy {} names the realm {alias}, and would not apply to logins with that name if it were an alias of \
                  {realm}; change or delete the policy first",
@@ -94,11 +96,13 @@ pub(crate) fn check_aliases(before: &Configuration, after: &Configuration) -> Re
     Ok(())
 }
 
-/// Permissions are left out, because they do not govern logins. So is `setrealm`, which an alias is meant to replace.
+/// Permissions are left out, because they do not govern logins. So are the conditions of `setrealm`, which an alias replaces.
 fn names_realm(policy: &Policy, name: &str) -> bool {
-    let domains = policy.user().into_iter().flat_map(UserCondition::realms);
-    !policy.scope.is_some_and(Scope::applies_to_administrators)
-        && (policy.explicit_value(&SETREALM).is_none()
-            || policy.parsed_actions().is_ok_and(|actions| actions.iter().count() > 1))
-        && policy.realm().names().chain(domains).any(|named| named == name)
+    let (target, domains) =
+        (policy.explicit_value(&SETREALM), policy.user().into_iter().flat_map(UserCondition::realms));
+    let only_moves =
+        target.is_some() && policy.parsed_actions().is_ok_and(|actions| actions.iter().count() == 1);
+    let has_conditions = !only_moves && !policy.scope.is_some_and(Scope::applies_to_administrators);
+    target.is_some_and(|target| target.trim().eq_ignore_ascii_case(name))
+        || (has_conditions && policy.realm().names().chain(domains).any(|named| named == name))
 }

@@ -270,6 +270,7 @@ fn a_name_that_a_policy_uses_for_a_realm_becomes_no_alias() {
         (ban.realm("r2").inactive(), false),
         (ban.realm("*").user("max@r2"), false),
         (policy_with_action("passthru").name("A").realm("*, !r2"), false),
+        (authorization_policy("setrealm=r2").realm("r1"), false),
         (ban.realm("r12"), true),
         (authorization_policy("setrealm=r1").realm("r2"), true),
     ] {
