@@ -134,8 +134,10 @@ pub(crate) enum Cluster {
     /// Nodes take snapshots automatically. A manual one shortens the log before a restart or a join.
     #[command(after_help = "Examples:\n  tessera cluster snapshot\n  tessera cluster snapshot 2")]
     Snapshot(snapshot::Snapshot),
-    /// Drain the node at --url, remove it permanently and shut it down.
-    #[command(after_help = "Example:\n  tessera cluster leave --url https://otp3.example.com:7480")]
+    /// Drain a node, remove it permanently and shut it down.
+    #[command(
+        after_help = "Examples:\n  tessera cluster leave 3\n  tessera cluster leave --url https://otp3.example.com:7480"
+    )]
     Leave(remove_and_transfer::Leave),
 }
 

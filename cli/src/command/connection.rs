@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clap::Args;
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use tessera_client::{Client, ClientBuilder, Secret, Session};
+use tessera_client::{Client, ClientBuilder, ClientError, Secret, Session};
 
 use super::prompt;
 use super::session_file::{self, SavedSession, Sessions};
@@ -76,6 +76,17 @@ pub(crate) struct Connection {
 pub(super) fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(command)
+}
+
+/// Logs in, and asks for the OTP on a terminal if the administrator has a token.
+pub(super) async fn log_in(client: &Client, user: &str, password: &Secret) -> anyhow::Result<Session> {
+    Ok(match client.login(user, password.expose()).await {
+        Err(ClientError::OtpRequired { .. }) if prompt::is_interactive() => {
+            let otp = prompt::prompt_secret(&format!("OTP for {user}"))?;
+            client.login_with_otp(user, password.expose(), otp.expose()).await?
+        }
+        other => other?,
+    })
 }
 
 /// An authenticated client. Tracks its saved session so that the session file can be updated when the server renews the
@@ -236,7 +247,7 @@ impl Connection {
         match (&self.user, self.password()?) {
             (Some(user), Some(password)) => {
                 let client = self.anonymous()?;
-                client.login(user, password.expose()).await?;
+                log_in(&client, user, &password).await?;
                 Ok(AdminClient { client, saved_session: None })
             }
             (None, Some(_)) => Err(UsageError("--password requires --user".to_owned()).into()),
@@ -270,6 +281,13 @@ impl Connection {
 }
 
 impl AdminClient {
+    /// Like [`Self::finish`], after the node at this URL has left the cluster.
+    pub(super) fn finish_without(self, removed: &[String]) -> anyhow::Result<()> {
+        let path = session_file::path().filter(|_| self.saved_session.is_some());
+        self.finish()?;
+        path.map_or(Ok(()), |path| session_file::forget_url(&path, removed))
+    }
+
     /// Saves a renewed session, so that a session in use does not expire.
     pub(super) fn finish(self) -> anyhow::Result<()> {
         match (session_file::path(), self.saved_session, self.client.session()) {

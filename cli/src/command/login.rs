@@ -7,7 +7,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{Client, ClientError, Secret};
 
-use super::connection::Connection;
+use super::connection::{Connection, log_in};
 use super::prompt;
 use super::session_file::{self, SavedSession};
 use crate::exit::UsageError;
@@ -55,14 +55,7 @@ impl Login {
         // Check that a server is specified before prompting for a password.
         let client = connection.anonymous()?;
         let (user, password) = credentials(&connection)?;
-        let session = match client.login(&user, password.expose()).await {
-            Err(ClientError::OtpRequired { message, .. }) => {
-                anyhow::ensure!(prompt::is_interactive(), "{message}");
-                let otp = prompt::prompt_secret(&format!("OTP for {user}"))?;
-                client.login_with_otp(&user, password.expose(), otp.expose()).await?
-            }
-            other => other?,
-        };
+        let session = log_in(&client, &user, &password).await?;
         let nodes = nodes(&client).await;
         let saved = SavedSession { urls: connection.urls()?, nodes, ca: connection.trusted_ca()?, session };
         session_file::add(&path, saved)?;

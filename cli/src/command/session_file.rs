@@ -103,6 +103,16 @@ impl Sessions {
         self.others.retain(|saved| saved.urls != urls);
     }
 
+    /// Takes a removed node out of the sessions, so that later commands do not try it. Returns true if one had it.
+    fn remove_url(&mut self, removed: &[String]) -> bool {
+        let had_it = self.all().any(|saved| urls_overlap(&saved.urls, removed));
+        for saved in self.current.iter_mut().chain(&mut self.others) {
+            saved.urls.retain(|url| !urls_overlap(std::slice::from_ref(url), removed));
+        }
+        self.remove(&[]);
+        had_it
+    }
+
     /// Makes the session that matches `urls` the default. Returns `false` if there is none.
     fn set_default(&mut self, urls: &[String]) -> bool {
         let Some(selected) = self.for_urls(urls).map(|saved| saved.urls.clone()) else { return false };
@@ -175,6 +185,11 @@ pub(super) fn renew(path: &Path, before: &Session, after: Session) -> anyhow::Re
 /// Makes the saved session that matches `urls` the default. Returns `false` if there is none.
 pub(super) fn set_default(path: &Path, urls: &[String]) -> anyhow::Result<bool> {
     update_session_file(path, |sessions| sessions.set_default(urls))
+}
+
+/// Forgets the URL of a removed node, and a session that has no other.
+pub(super) fn forget_url(path: &Path, removed: &[String]) -> anyhow::Result<()> {
+    update_session_file(path, |sessions| sessions.remove_url(removed)).map(drop)
 }
 
 /// Deletes the session that was created by a login at `urls`.

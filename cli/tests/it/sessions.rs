@@ -45,6 +45,19 @@ fn can_switch_between_clusters_and_log_out_of_each() {
 }
 
 #[test]
+fn a_node_leaves_by_its_id_and_the_session_forgets_it() {
+    let temp = tempfile::tempdir().unwrap();
+    let (env, home) = (DevCluster::start(temp.path(), "live", 2), temp.path().join("person"));
+    Operator { home: &home, url: &env.urls.join(",") }.log_in();
+    let unknown = run(&["cluster", "leave", "9"], &home);
+    assert!(stderr(&unknown).contains("node 9 is not a member"), "{}", stderr(&unknown));
+    let left = run(&["cluster", "leave", "2"], &home);
+    assert!(stdout(&left).contains("node 2 removed"), "{}", stderr(&left));
+    let sessions: Value = serde_json::from_str(&stdout(&run(&["login", "--list", "--json"], &home))).unwrap();
+    assert_eq!(sessions[0]["urls"], serde_json::json!([env.urls[0]]));
+}
+
+#[test]
 #[ignore = "servers: needs python3"]
 fn prompts_for_secrets_and_confirmations() {
     let temp = tempfile::tempdir().unwrap();

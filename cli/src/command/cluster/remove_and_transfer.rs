@@ -37,6 +37,9 @@ pub(crate) struct Remove {
 
 #[derive(Args, Debug)]
 pub(crate) struct Leave {
+    /// ID of the node [default: the node at --url]
+    #[arg(value_name = "ID")]
+    node: Option<i64>,
     /// Seconds to wait for the removal
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
     wait: u64,
@@ -78,27 +81,37 @@ impl Remove {
 
 impl Leave {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
-        let urls = connection.urls()?;
-        let [_] = urls.as_slice() else {
-            return Err(UsageError(
-                "`leave` requires exactly one --url: the URL of the node to remove".to_owned(),
-            )
-            .into());
-        };
+        if self.node.is_none() && connection.urls()?.len() != 1 {
+            return Err(UsageError("`leave` requires a node's ID, or exactly one --url".to_owned()).into());
+        }
         let admin = connection.connect().await?;
         let before = admin.client.cluster_status().await?;
-        let own_id = before.node.context("the server did not report its node ID")?;
+        let own_id = self.node.or(before.node).context("the server did not report its node ID")?;
+        let own = before.nodes.iter().find(|node| node.id == own_id.to_string());
+        let own_url = [own.with_context(|| format!("node {own_id} is not a member"))?.api_url.clone()];
+        let client = match self.node {
+            Some(_) => &connection.with_session(&own_url, admin.client.session())?,
+            None => &admin.client,
+        };
+        // The URL could be that of a load balancer, or of a node that has taken over the address.
+        let answering = client.cluster_status().await.with_context(|| {
+            format!("failed to reach node {own_id}; if it is gone, run `tessera cluster remove {own_id}`")
+        })?;
+        anyhow::ensure!(
+            answering.node == Some(own_id),
+            "another node answers for node {own_id}; pass its own URL as --url"
+        );
         self.confirmation.confirm(&removal_prompt(own_id))?;
         let own_id = own_id.to_string();
         let others = before.nodes.iter().filter(|node| node.id != own_id && node.reachable);
         let others: Vec<String> =
             others.map(|node| node.api_url.clone()).filter(|url| !url.is_empty()).collect();
-        let node = retry_until_leader(async || admin.client.cluster_leave().await).await?;
+        let node = retry_until_leader(async || client.cluster_leave().await).await?;
         let others = connection.with_session(&others, admin.client.session())?;
         let final_status = wait_for_removal(&others, node, Duration::from_secs(self.wait)).await?;
         backup_reminder::remind(&others, node).await;
         report(connection.format(), node, &final_status)?;
-        admin.finish()
+        admin.finish_without(&own_url)
     }
 }
 
