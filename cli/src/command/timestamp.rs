@@ -72,6 +72,10 @@ impl Timestamp {
         self.iso.get(..10).unwrap_or(&self.iso)
     }
 
+    pub(super) fn is_day(&self) -> bool {
+        self.iso == self.day()
+    }
+
     /// Returns the start of the specified time period as a Unix timestamp.
     pub(super) const fn seconds(&self) -> u64 {
         self.start.seconds()
@@ -80,11 +84,7 @@ impl Timestamp {
     /// Returns the Unix timestamp, defaulting to 23:59 if only a date was given.
     pub(super) fn last_minute(&self) -> u64 {
         const LAST_MINUTE_OFFSET: u64 = 86_400 - 60;
-        if self.iso == self.day() {
-            self.seconds().saturating_add(LAST_MINUTE_OFFSET)
-        } else {
-            self.seconds()
-        }
+        if self.is_day() { self.seconds().saturating_add(LAST_MINUTE_OFFSET) } else { self.seconds() }
     }
 
     /// Returns a pattern that matches audit log timestamps within this day, minute or second.

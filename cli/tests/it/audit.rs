@@ -200,3 +200,35 @@ fn unwritable_audit_log_is_reported_until_the_node_has_recovered() {
     wait_until("the node recovers", || !says(&["cluster", "status"], "cannot be written"));
     env.run_ok(&["audit", "verify"]);
 }
+
+#[test]
+fn rows_can_be_limited_to_one_user_and_to_days() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "site", 1);
+    for login in ["ali", "alice", "natali"] {
+        tessera(&["token", "check", "--owner", login, "123456", "--url", &env.urls[0]]).output().unwrap();
+    }
+    for (number, (days, expected)) in [
+        (&["--since", "yesterday"][..], 1),
+        (&["--since", "2020-01-01", "--until", "2060-12-31"], 1),
+        (&["--until", "2020-01-01"], 0),
+        (&["--since", "2060-01-01"], 0),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let found = env.run_for_json(&[&["audit", "search", "--owner", "ali"], days].concat());
+        assert_eq!(found["totalRecords"], expected, "{days:?}");
+        let file = env.path(&format!("{number}.csv"));
+        env.run_ok(&[&["audit", "export", &file, "--csv", "--owner", "ali"], days].concat());
+        let csv = std::fs::read_to_string(&file).unwrap();
+        assert_eq!(csv.trim_end().lines().skip(1).count(), expected, "{days:?}: {csv}");
+    }
+    for wrong in [
+        &["search", "--since", "2026-02-02", "--until", "2026-02-01"][..],
+        &["search", "--since", "2026-02-02 10:00"],
+        &["export", &env.path("partial.jsonl"), "--since", "2026-02-02"],
+    ] {
+        assert_eq!(env.output(&[&["audit"], wrong].concat()).status.code(), Some(2), "{wrong:?}");
+    }
+}

@@ -28,12 +28,18 @@ pub const METHOD: Param = optional(
      `password`, `none`, `pw` and `spass`",
 );
 
+pub const SINCE: Param = optional("since", Number, "Tessera extension: start time, in Unix seconds");
+pub const BEFORE: Param =
+    optional("before", Number, "Tessera extension: exclusive end time, in Unix seconds");
+
 pub const PARAMS: &[Param] = &[
     optional(
         "q",
         Text,
         "Tessera extension: searches user, serial, address, action and details; `*` is a wildcard",
     ),
+    optional("owner", Text, "Tessera extension: only the rows about the user with exactly this login"),
+    optional("owner_realm", Text, "Tessera extension: only the rows with exactly this realm"),
     optional("show", OneOf(&["refused", "changes", "logins"]), "Tessera extension: event type"),
     optional(
         "time",
@@ -79,6 +85,8 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
     Ok(Search {
         method: text("method"),
         text: text("q"),
+        owner: text("owner"),
+        owner_realm: text("owner_realm"),
         application: text("application"),
         events: EventFilter::ALL
             .into_iter()
@@ -110,6 +118,12 @@ pub fn read_method(params: &Params) -> Result<Option<Filter>, Refusal> {
     params.non_empty("method").map(|name| LoginMethod::filter(name.trim()).ok_or_else(invalid)).transpose()
 }
 
+/// Parses the parameters `since` and `before`.
+pub fn read_period(params: &Params) -> Result<std::ops::Range<UnixMillis>, Refusal> {
+    let time = |name| params.number(name).map(|seconds| seconds.map(UnixMillis::from_seconds));
+    Ok(time("since")?.unwrap_or(UnixMillis(0))..time("before")?.unwrap_or(UnixMillis(u64::MAX)))
+}
+
 /// Parses the `zone` parameter.
 pub fn read_zone(params: &Params) -> Result<Option<Zone>, Refusal> {
     let parse = |name| {
@@ -133,6 +147,11 @@ fn filter(search: &Search) -> Filter {
     let mut all = Vec::new();
     if !search.text.is_empty() {
         all.push(free_text_filter(&search.text));
+    }
+    for (column, text) in [(Column::User, &search.owner), (Column::Realm, &search.owner_realm)] {
+        all.extend(
+            (!text.is_empty()).then(|| Filter::matching(column, patterns(column, text, Pattern::exactly))),
+        );
     }
     if !search.application.is_empty() {
         all.push(application_filter(&search.application));

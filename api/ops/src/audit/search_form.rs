@@ -87,6 +87,10 @@ impl TimeFilter {
 pub struct Search {
     /// Free text, such as a username, serial, address or action.
     pub text: String,
+    /// Selects the rows about the user with exactly this login, unless it is empty.
+    pub owner: String,
+    /// Tells namesakes apart, unless it is empty.
+    pub owner_realm: String,
     pub events: EventFilter,
     pub time: TimeFilter,
     /// The start date, such as `2026-11-21`; may be empty.
@@ -108,6 +112,8 @@ impl Search {
         let include_reads = if self.include_reads { "true" } else { "" };
         let all = [
             ("q", self.text.as_str()),
+            ("owner", &self.owner),
+            ("owner_realm", &self.owner_realm),
             ("application", &self.application),
             ("method", &self.method),
             ("show", show.code()),

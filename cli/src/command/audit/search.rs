@@ -13,7 +13,10 @@ use tessera_core::audit::GenericAuditRow;
 use tessera_core::audit::login_method::LoginMethod;
 
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
+use crate::exit::UsageError;
 use crate::output::{self, Format};
+
+const DAY_SECONDS: u64 = 86_400;
 
 /// The column names of `/api/v2/auditlog/`. They are validated here because the server ignores unknown names.
 const COLUMNS: [&str; 15] = [
@@ -33,6 +36,46 @@ const COLUMNS: [&str; 15] = [
     "logLevel",
     "clearanceLevel",
 ];
+
+/// Whole days in UTC.
+#[derive(Args, Debug)]
+pub(crate) struct Period {
+    /// First day in UTC, such as 2026-10-01
+    #[arg(long, value_name = "DAY", value_parser = parse_day)]
+    since: Option<Timestamp>,
+    /// Last day in UTC, such as 2026-12-31
+    #[arg(long, value_name = "DAY", value_parser = parse_day)]
+    until: Option<Timestamp>,
+}
+
+fn parse_day(text: &str) -> Result<Timestamp, String> {
+    let day = Timestamp::parse(text).ok().filter(Timestamp::is_day);
+    day.ok_or_else(|| "expected a day such as 2026-12-31, today or yesterday".to_owned())
+}
+
+impl Period {
+    fn check(&self) -> Result<(), UsageError> {
+        match (&self.since, &self.until) {
+            (Some(since), Some(until)) if since.seconds() > until.seconds() => {
+                Err(UsageError("--since is later than --until".to_owned()))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the filters of `/api/v2/auditlog/`.
+    fn seconds(&self) -> impl Iterator<Item = (String, String)> {
+        let since = self.since.as_ref().map(|day| ("since", day.seconds()));
+        let before = self.until.as_ref().map(|day| ("before", day.seconds() + DAY_SECONDS));
+        since.into_iter().chain(before).map(|(name, seconds)| (name.to_owned(), seconds.to_string()))
+    }
+
+    /// Returns the filters of `/audit/search`.
+    fn days(&self) -> [(&str, &str); 4] {
+        let [from, to] = [&self.since, &self.until].map(|day| day.as_ref().map_or("", Timestamp::day));
+        [("time", "days"), ("zone", "UTC"), ("from", from), ("to", to)]
+    }
+}
 
 /// Row filters; `*` is a wildcard.
 #[derive(Args, Debug)]
@@ -138,6 +181,8 @@ impl Filters {
 pub(crate) struct Search {
     #[command(flatten)]
     filters: Filters,
+    #[command(flatten)]
+    period: Period,
     /// Show only the logins at this application
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     app: Option<String>,
@@ -157,7 +202,9 @@ pub(crate) struct Search {
 
 impl Search {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        self.period.check()?;
         let mut filters = self.filters.columns();
+        filters.extend(self.period.seconds());
         filters.extend(self.app.clone().map(|name| ("application".to_owned(), name)));
         let query =
             AuditQuery { filters, ascending: self.oldest, page: self.page, page_size: self.limit.max(1) };
@@ -263,6 +310,8 @@ fn row(record: &AuditRecord) -> [String; 9] {
 }
 
 #[derive(Args, Debug)]
+// Only the whole chain can be verified.
+#[command(mut_group("Period", |group| group.requires("csv")))]
 pub(crate) struct Export {
     /// Output file; must not exist
     #[arg(value_parser = output::file())]
@@ -270,6 +319,14 @@ pub(crate) struct Export {
     /// Write CSV for spreadsheets; a CSV export cannot be verified
     #[arg(long)]
     csv: bool,
+    /// Export only the rows about this user; needs --csv
+    #[arg(long, value_name = "LOGIN", requires = "csv", value_parser = NonEmptyStringValueParser::new())]
+    owner: Option<String>,
+    /// Export only the rows of this realm; needs --csv
+    #[arg(long, value_name = "REALM", requires = "csv", value_parser = NonEmptyStringValueParser::new())]
+    realm: Option<String>,
+    #[command(flatten)]
+    period: Period,
     /// First row to export
     #[arg(long, value_name = "ROW", default_value_t = 1, conflicts_with = "csv")]
     pub(super) from: u64,
@@ -283,11 +340,15 @@ pub(crate) struct Export {
 
 impl Export {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        self.period.check()?;
         let path = self.file.display();
         let file = File::create_new(&self.file).with_context(|| format!("cannot create {path}"))?;
         let export_result = async {
             let download = if self.csv {
-                client.audit_csv(&[]).await.inspect_err(note_if_unavailable)?
+                let user = [("owner", &self.owner), ("owner_realm", &self.realm)];
+                let user = user.into_iter().filter_map(|(name, text)| Some((name, text.as_deref()?)));
+                let filters: Vec<_> = user.chain(self.period.days()).collect();
+                client.audit_csv(&filters).await.inspect_err(note_if_unavailable)?
             } else {
                 client.audit_trail(self.from).await.inspect_err(note_if_unavailable)?
             };

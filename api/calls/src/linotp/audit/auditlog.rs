@@ -7,7 +7,7 @@ use tessera_api_http::endpoint_doc::{Doc, Flag, Number, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Reply, to_single_line_json};
-use tessera_api_ops::audit::filter::{METHOD, application_filter, read_method};
+use tessera_api_ops::audit::filter::{BEFORE, METHOD, SINCE, application_filter, read_method, read_period};
 use tessera_api_ops::audit::{find, patterns};
 use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::reason::FailureReason;
@@ -89,6 +89,8 @@ pub(crate) const AUDITLOG: Doc = Doc::new("Lists audit log rows, newest first.",
         optional("logLevel", Text, FILTER_DOC),
         optional("clearanceLevel", Text, FILTER_DOC),
         METHOD,
+        SINCE,
+        BEFORE,
         optional("application", Text, "Tessera extension: only the logins at this application"),
     ]])
     .differs_from_linotp(
@@ -132,6 +134,7 @@ fn parse_query(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> 
         filter: Filter::All(read_method(params)?.into_iter().chain(application).collect()),
         sort: params.non_empty("sortBy").and_then(find_column).unwrap_or(Column::Number),
         descending: params.text("sortOrder") != Some("asc"),
+        time_range: read_period(params)?,
         skip,
         take: if size == 0 { u64::MAX } else { size },
         ..Query::default()

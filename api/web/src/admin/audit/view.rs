@@ -19,6 +19,11 @@ use crate::components::{Icon, Timestamp};
 /// Entries further apart than this are never collapsed.
 const MAX_GAP_SECONDS: u64 = 600;
 
+/// Returns the address of the rows about one user.
+pub(crate) fn user_events_url(login: &str, realm: &str) -> String {
+    format!("/manage/audit?owner={}&owner_realm={}", url_encode(login), url_encode(realm))
+}
+
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
     pub(crate) number: u64,
@@ -120,7 +125,8 @@ impl AuditPage<'_> {
     }
 
     fn form(&self, language: Language) -> Html {
-        let Search { text, time, from, to, include_reads, application, method, .. } = self.search;
+        let Search { text, time, from, to, include_reads, application, method, owner, owner_realm, .. } =
+            self.search;
         let time_options = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
         let groups = [
             ("", language.say("Any method", "Jede Methode")),
@@ -150,6 +156,11 @@ impl AuditPage<'_> {
                     span.hidden { (language.say("Method", "Methode")) }
                     (dropdown("method", &methods, method))
                 }
+                label.span {
+                    span.hidden { (language.say("Only this user", "Nur dieser Benutzer")) }
+                    input.input type="search" name="owner" value=(owner) placeholder=(language.say("Only this user", "Nur dieser Benutzer"))
+                        autocomplete="off" autocapitalize="none" spellcheck="false";
+                }
                 div.days {
                     (day("from", language.say("From", "Von"), from))
                     (day("to", language.say("to", "bis"), to))
@@ -157,6 +168,12 @@ impl AuditPage<'_> {
                 label.tick {
                     input type="checkbox" name="looked" value="true" checked[*include_reads];
                     span { (language.say("Include read-only events", "Lesezugriffe einbeziehen")) }
+                }
+                @if !owner_realm.is_empty() {
+                    label.tick {
+                        input type="checkbox" name="owner_realm" value=(owner_realm) checked;
+                        span { (language.say("Only in the realm ", "Nur im Realm ")) (owner_realm) }
+                    }
                 }
                 @if !application.is_empty() {
                     label.tick {
@@ -325,7 +342,8 @@ fn columns(language: Language, row: &Row) -> Html {
     ];
     let link = |code: &str, text: &str| match code {
         "serial" if !text.contains(' ') => Some(format!("/manage/tokens/{}", url_encode(text))),
-        "user" | "client" => Some(format!("/manage/audit?q={}", url_encode(text))),
+        "user" => Some(user_events_url(text, &stored.realm)),
+        "client" => Some(format!("/manage/audit?q={}", url_encode(text))),
         _ => None,
     };
     html! {

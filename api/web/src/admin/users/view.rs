@@ -11,6 +11,7 @@ use tessera_core::import::DEFAULT_DESCRIPTION;
 
 use super::access::Access;
 use super::networks;
+use crate::admin::audit::view::user_events_url;
 use crate::admin::policies::action_labels::action_sentence;
 use crate::admin::tokens::row::user_url;
 use crate::admin::tokens::view::TokenPermissions;
@@ -123,7 +124,7 @@ impl UserPage<'_> {
     }
 
     pub(crate) fn render(&self, language: Language) -> Html {
-        let events = format!("/manage/audit?q={}", url_encode(self.login));
+        let events = user_events_url(self.login, self.realm);
         html! {
             div.work.person {
                 (breadcrumbs(&[("/manage/users", Section::Users.name(language))], self.realm))
