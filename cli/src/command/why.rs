@@ -303,8 +303,8 @@ fn summary(diagnosis: &Diagnosis) -> String {
         Reason::ResolverUnavailable => "a resolver is not responding; check it with `tessera resolver test`",
         Reason::UserBlocked => "the user is blocked; lift that with `tessera user unblock`",
         Reason::Suspended => {
-            "the token's owner has left or was renamed, or it forwards to a stopped token; enroll a new one, or run \
-             `tessera user unblock --same-as` if this is the same person"
+            "the token's owner has left or was renamed, or it forwards to a stopped token; enroll a new one, run \
+             `tessera user unblock --same-as` if this is the same person, or check the target with `tessera token show`"
         }
         Reason::AccountDisabled => "the account is disabled in the directory",
         Reason::GuestAccount => "the account is a guest, and the resolver lacks --include-guests",

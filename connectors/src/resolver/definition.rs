@@ -18,7 +18,10 @@ const ROOT_PLACEHOLDER: &str = "%(here)s";
 
 /// Resolves a file name relative to the node's root directory.
 pub(super) fn file_path(root_dir: &Path, name: &str) -> PathBuf {
-    root_dir.join(name.trim().replace(ROOT_PLACEHOLDER, &root_dir.to_string_lossy()))
+    // The root directory may itself be relative, so it must not be put in front twice.
+    let (name, root) = (name.trim(), root_dir.to_string_lossy());
+    let path = name.replace(ROOT_PLACEHOLDER, &root);
+    if name.starts_with(ROOT_PLACEHOLDER) { path.into() } else { root_dir.join(path) }
 }
 
 #[derive(Debug, thiserror::Error)]

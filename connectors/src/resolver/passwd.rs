@@ -315,6 +315,9 @@ mod tests {
             let (name, root_dir) = ("files".to_owned(), PathBuf::from("/srv/tessera"));
             PasswdConfig { name, file_name: file_name.to_owned(), root_dir }.path()
         };
+        for name in ["%(here)s/users", "users"] {
+            assert_eq!(file_path(Path::new("node-1"), name), Path::new("node-1/users"));
+        }
         assert_eq!(path("%(here)s/users"), Path::new("/srv/tessera/users"));
         assert_eq!(path("users"), Path::new("/srv/tessera/users"));
         assert_eq!(path("/etc/passwd"), Path::new("/etc/passwd"));

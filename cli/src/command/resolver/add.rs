@@ -388,7 +388,10 @@ impl Add {
                 (Some((flag, None, suggestion)), ..) => prompt::prompt_field(field, flag, suggestion)?,
                 (None, Some(path), _) if field.role == Some(Role::CaCertificate) => prompt::read_text(path)?,
                 (None, _, Some(path)) if field.key == "content" && self.in_cluster => {
-                    prompt::read_text(path)?
+                    // Without content, the server would look for a file of that name.
+                    let content = prompt::read_text(path)?;
+                    anyhow::ensure!(!content.trim().is_empty(), "{path} is empty");
+                    content
                 }
                 // Sent explicitly, so that encryption does not depend on the server's default.
                 (None, ..) if field.role == Some(Role::StartTls) => field.default_value().to_owned(),

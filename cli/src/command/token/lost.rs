@@ -6,7 +6,7 @@ use tessera_client::{Client, LostDeviceOptions, ShowRequest};
 use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
 use tessera_core::record::TokenType;
 
-use crate::command::timestamp::{format_for_output, format_to_the_minute};
+use crate::command::timestamp::format_to_the_minute;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
@@ -55,7 +55,7 @@ impl Lost {
             anyhow::ensure!(has_defaults && options.also.is_empty(), problem);
             output::note(&format!("warning: {problem}"));
         }
-        let until = format!("valid until {} UTC", format_for_output(&lost.end_date, format_to_the_minute));
+        let until = format!("valid until {} UTC", format_to_the_minute(&lost.end_date));
         let value = json!({ "serial": lost.serial, "password": lost.password, "end_date": lost.end_date });
         output::print_results(format, [lost.serial.as_str(), &lost.password, &until], &value)
     }

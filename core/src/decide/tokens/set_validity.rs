@@ -19,12 +19,12 @@ const UNLIMITED: &str = "unlimited";
 /// Dates are stored with a two-digit year, in which 69 and above mean the 1900s.
 const VALID_YEARS: std::ops::RangeInclusive<u64> = 1970..=2068;
 
-/// Maps lower-case parameter names to token info keys.
+/// Maps parameter names to token info keys.
 const LIMITS: [(&str, &str); 4] = [
-    ("countauthmax", "count_auth_max"),
-    ("countauthsuccessmax", "count_auth_success_max"),
-    ("validityperiodstart", "validity_period_start"),
-    ("validityperiodend", "validity_period_end"),
+    ("countAuthMax", "count_auth_max"),
+    ("countAuthSuccessMax", "count_auth_success_max"),
+    ("validityPeriodStart", "validity_period_start"),
+    ("validityPeriodEnd", "validity_period_end"),
 ];
 
 /// Sets usage limits, which requires the `set` permission on each token.
@@ -50,7 +50,7 @@ impl Limit {
     /// Parses a request parameter, returning `None` if it is not a limit. The value is `unlimited`, a login count or a
     /// Unix timestamp.
     fn parse(name: &str, value: &str) -> Result<Option<Self>, Refusal> {
-        let Some((_, key)) = LIMITS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)) else {
+        let Some(&(name, key)) = LIMITS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)) else {
             return Ok(None);
         };
         let value = value.trim();

@@ -16,7 +16,9 @@ const COPY_PARAMS: &[Param] = &[
 ];
 
 pub(crate) const COPY_TOKEN_PIN: Doc =
-    Doc::new("Copies the PIN from one token to another.", &[value::<bool>()]).with_params(&[COPY_PARAMS]);
+    Doc::new("Copies the PIN from one token to another.", &[value::<bool>()])
+        .with_params(&[COPY_PARAMS])
+        .differs_from_linotp("The audit row names both serials, and not only the target.");
 
 pub(crate) async fn copy_token_pin(call: Call) -> Result<Reply, Failure> {
     call.run(CopyPin(copy_params(&call))).await?;
@@ -26,7 +28,7 @@ pub(crate) async fn copy_token_pin(call: Call) -> Result<Reply, Failure> {
 pub(crate) const COPY_TOKEN_USER: Doc =
     Doc::new("Copies the owner and realms from one token to another.", &[value::<bool>()])
         .with_params(&[COPY_PARAMS])
-        .differs_from_linotp("You need the permission in every realm that the token leaves or enters.");
+        .differs_from_linotp("You need the permission in every realm that the token leaves or enters. The audit row names both serials, and not only the target.");
 
 pub(crate) async fn copy_token_user(call: Call) -> Result<Reply, Failure> {
     call.run(CopyUser(copy_params(&call))).await?;
