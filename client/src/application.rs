@@ -16,6 +16,10 @@ pub struct Application {
     /// `radius`, `pam`, `api`, `oidc` or `linotp`.
     #[serde(rename = "type")]
     pub kind: String,
+    /// What users see instead of the name, or empty.
+    pub title: String,
+    /// What the portal tells users to type, or empty.
+    pub instructions: String,
     /// A disabled application rejects every login.
     pub enabled: bool,
     /// The realm of its users. `None` for `linotp`, where the request and the policies choose.

@@ -18,6 +18,10 @@ pub struct ApplicationChange {
     pub is_new: Option<bool>,
     /// `radius`, `pam`, `api` or `oidc`. A new application needs one.
     pub kind: Option<String>,
+    /// What users see instead of the name; empty for the name.
+    pub title: Option<String>,
+    /// What the portal tells users to type; empty for a general description.
+    pub instructions: Option<String>,
     /// Whether the application accepts logins.
     pub enabled: Option<bool>,
     /// The realm of its users.
@@ -132,6 +136,8 @@ impl Client {
             ("name", Some(name)),
             ("new", change.is_new.map(bool_param)),
             ("type", change.kind.as_deref()),
+            ("title", change.title.as_deref()),
+            ("instructions", change.instructions.as_deref()),
             ("enabled", change.enabled.map(bool_param)),
             ("realm", change.realm.as_deref()),
             ("groups", change.groups.as_ref().is_some_and(Vec::is_empty).then_some("")),

@@ -64,7 +64,8 @@ pub use admin_grants::{
 };
 pub use api_key::ApiKeyV1;
 pub use application::{
-    ApplicationKeyV1, ApplicationKind, ApplicationV1, ApplicationV2, ConnectionV1, FirstFactor, GroupReplyV1,
+    ApplicationKeyV1, ApplicationKind, ApplicationV1, ApplicationV2, ApplicationV3, ConnectionV1,
+    FirstFactor, GroupReplyV1, WordingV1,
 };
 pub use audit_gap::AuditGapV1;
 pub(crate) use challenge::root_transaction_id as transaction_root;
@@ -194,6 +195,7 @@ pub enum Record {
     Departure(Arc<DepartureV1>),
     ApplicationV2(Arc<ApplicationV2>),
     Absence(Arc<AbsenceV1>),
+    ApplicationV3(Arc<ApplicationV3>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -243,7 +245,11 @@ impl Record {
         let options = base.connection.oidc.as_mut().map(|client| std::mem::take(&mut client.options));
         let (options, prompts_for_otp) =
             (options.unwrap_or_default(), std::mem::take(&mut base.prompts_for_otp));
-        if prompts_for_otp || options != OidcOptionsV1::default() {
+        let wording = std::mem::take(&mut base.wording);
+        if wording != WordingV1::default() {
+            let base = ApplicationV2 { base, options, prompts_for_otp };
+            Self::ApplicationV3(Arc::new(ApplicationV3 { base, wording }))
+        } else if prompts_for_otp || options != OidcOptionsV1::default() {
             Self::ApplicationV2(Arc::new(ApplicationV2 { base, options, prompts_for_otp }))
         } else {
             Self::Application(Arc::new(base))
@@ -294,6 +300,7 @@ impl Record {
                 | Self::Sink(_)
                 | Self::Application(_)
                 | Self::ApplicationV2(_)
+                | Self::ApplicationV3(_)
                 | Self::RadiusClient(_)
                 | Self::RadiusClientV2(_),
                 _,

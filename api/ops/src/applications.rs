@@ -49,6 +49,8 @@ pub fn read(params: &mut Params) -> Result<SetApplication, Refusal> {
             FirstFactor::find,
         )?,
         prompts_for_otp: params.flag("otp_prompt")?,
+        title: text("title"),
+        instructions: text("instructions"),
         methods: list("methods").map(|names| parse_methods(&names.join(","))).transpose()?,
         grace_until: params.text("grace_until").map(parse_last_day).transpose()?,
         replies: list("replies").map(|lines| parse_replies(&lines.join("\n"))),

@@ -30,6 +30,12 @@ impl Application {
         Self { name, record, networks, replies }
     }
 
+    /// Returns what its users call it.
+    #[must_use]
+    pub fn title(&self) -> &str {
+        if self.record.wording.title.is_empty() { self.name.as_str() } else { &self.record.wording.title }
+    }
+
     #[must_use]
     pub fn oidc(&self) -> Option<&OidcClientV1> {
         self.record.connection.oidc.as_ref()

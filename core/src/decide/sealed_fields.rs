@@ -72,6 +72,7 @@ impl Record {
                 | Self::Sink(_)
                 | Self::Application(_)
                 | Self::ApplicationV2(_)
+                | Self::ApplicationV3(_)
                 | Self::SinkCursor(_)
                 | Self::SinkFraming(_)
                 | Self::OidcSession(_)

@@ -27,6 +27,24 @@ pub struct ApplicationV1 {
     /// Whether the first factor alone gets a challenge for the OTP. Stored in [`ApplicationV2`].
     #[serde(skip)]
     pub prompts_for_otp: bool,
+    /// Stored in [`ApplicationV3`].
+    #[serde(skip)]
+    pub wording: WordingV1,
+}
+
+/// How an administrator describes an application to its users. Either text may be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WordingV1 {
+    pub title: Box<str>,
+    /// What to type there, which only someone who knows the client's form can say.
+    pub instructions: Box<str>,
+}
+
+/// The encoding of an application with a title or instructions.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApplicationV3 {
+    pub base: ApplicationV2,
+    pub wording: WordingV1,
 }
 
 /// The long encoding, for an application with an OTP prompt or OpenID Connect options.
@@ -38,14 +56,20 @@ pub struct ApplicationV2 {
 }
 
 impl Record {
-    /// Returns an application in either of its encodings.
+    /// Returns an application in any of its encodings.
     #[must_use]
     pub fn to_application(&self) -> Option<Arc<ApplicationV1>> {
         if let Self::Application(application) = self {
             return Some(application.clone());
         }
-        let Self::ApplicationV2(long) = self else { return None };
-        let mut application = ApplicationV1 { prompts_for_otp: long.prompts_for_otp, ..long.base.clone() };
+        let (long, wording) = if let Self::ApplicationV3(worded) = self {
+            (&worded.base, worded.wording.clone())
+        } else {
+            let Self::ApplicationV2(long) = self else { return None };
+            (&**long, WordingV1::default())
+        };
+        let mut application =
+            ApplicationV1 { prompts_for_otp: long.prompts_for_otp, wording, ..long.base.clone() };
         if let Some(client) = &mut application.connection.oidc {
             client.options.clone_from(&long.options);
         }
@@ -68,6 +92,7 @@ impl ApplicationV1 {
             grace_until: None,
             replies: Vec::new(),
             prompts_for_otp: false,
+            wording: WordingV1::default(),
         }
     }
 

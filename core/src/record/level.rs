@@ -24,5 +24,6 @@ impl Record {
     pub(crate) fn is_new(&self) -> bool {
         matches!(self, Self::Undo(entry) if entry.action == UndoAction::Replace)
             || matches!(self, Self::Application(application) if application.is_linotp())
+            || matches!(self, Self::ApplicationV3(_))
     }
 }

@@ -290,6 +290,7 @@ APPLICATION = b"".join(
     ]
 )
 GROUP = text("a") + text("b") + text("c")
+APPLICATION_OPTIONS = flag(True) + option(u(300)) + option(many([GROUP])) + flag(False) + flag(True)
 REFRESH_GRANT = b"".join(
     [
         text("wiki") + u(300) + flag(True) + flag(False) + flag(True),
@@ -460,7 +461,8 @@ FILES = {
         "blocks": variant(64, OWNER, text("eve"), many([text("a") + u(300) + text("root")])),
         "departure": variant(65, u(300), text("eve"), variant(1)),
         "absence": variant(67, many([text("a")]), u(300)),
-        "application_v2": variant(66, APPLICATION, flag(True), option(u(300)), option(many([GROUP])), flag(False), flag(True)),
+        "application_v2": variant(66, APPLICATION, APPLICATION_OPTIONS),
+        "application_v3": variant(68, APPLICATION, APPLICATION_OPTIONS, text("a"), text("b")),
         "learned_logins": variant(30, text("alice@corp"), u(5), u(6), u(7), flag(True), u(300)),
         "familiar_networks": variant(35, many(network + u(300) for network in NETWORKS)),
         "unfamiliar_failures": variant(36, u(13), u(10), u(2), option(u(200)), many(NETWORKS[:1]), option(u(300))),

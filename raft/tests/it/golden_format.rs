@@ -479,6 +479,7 @@ fn records_match_golden_bytes() {
             ("departure", trust::departure()),
             ("absence", trust::absence()),
             ("application_v2", oidc::with_options(applications::record())),
+            ("application_v3", oidc::with_wording(applications::record())),
             ("learned_logins", level_5::learned_logins()),
             ("familiar_networks", protection::familiar_networks()),
             ("unfamiliar_failures", protection::unfamiliar_failures()),

@@ -9,17 +9,10 @@ use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::dry_run::{Acceptance, Outcome, Rejection};
 use tessera_core::decide::selfservice::instructions::ShowInstructions;
 use tessera_core::record::{FirstFactor, TokenType};
+use tessera_core::user::ApplicationName;
 
 use super::context::PortalContext;
 use crate::components::Icon;
-
-/// Where the code goes, relative to the password or PIN.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum CodePosition {
-    Before,
-    After,
-    NextPage,
-}
 
 impl PortalContext {
     /// Renders nothing for a user without applications.
@@ -29,19 +22,17 @@ impl PortalContext {
             return Ok(html! {});
         }
         let applications = call.run_in_session("context", ShowInstructions).await?;
-        let position = |name: &str| match configuration.oidc_application(name) {
-            Some(_) => CodePosition::NextPage,
-            None if configuration.settings.prepends_pin() => CodePosition::After,
-            None => CodePosition::Before,
+        let describe = |(name, outcome): &(ApplicationName, Outcome)| {
+            let application = configuration.application(name)?;
+            let text = describe(self.language, outcome, &application.record.wording.instructions);
+            Some(html! { li.way { (Icon::Lock) div { b { (application.title()) } p { (text) } } } })
         };
         Ok(html! {
             @if !applications.is_empty() {
                 section.block {
                     h2 { (self.language.say("How to sign in", "So melden Sie sich an")) }
                     ul.card {
-                        @for (name, outcome) in &applications {
-                            li.way { (Icon::Lock) div { b { (name.as_str()) } p { (describe(self.language, outcome, position(name.as_str()))) } } }
-                        }
+                        @for entry in applications.iter().filter_map(describe) { (entry) }
                     }
                 }
             }
@@ -66,9 +57,12 @@ impl PortalContext {
     }
 }
 
-fn describe(language: Language, outcome: &Outcome, position: CodePosition) -> String {
+fn describe(language: Language, outcome: &Outcome, instructions: &str) -> String {
     let (english, german) = match outcome {
-        Outcome::Accepted(acceptance) => return steps(language, acceptance, position),
+        Outcome::Accepted(_) | Outcome::Forwarded if !instructions.is_empty() => {
+            return instructions.to_owned();
+        }
+        Outcome::Accepted(acceptance) => return factors(language, acceptance),
         Outcome::Forwarded => ("Keep signing in as before.", "Melden Sie sich weiter wie bisher an."),
         Outcome::Unknown(FailureReason::RadiusPushRequired | FailureReason::RadiusPapRequired) => (
             "This login needs push approval on your phone. If no request arrives, contact your help desk.",
@@ -90,75 +84,31 @@ fn describe(language: Language, outcome: &Outcome, position: CodePosition) -> St
     language.say(english, german).to_owned()
 }
 
-fn steps(language: Language, acceptance: &Acceptance, position: CodePosition) -> String {
-    let secret = match acceptance.first_factor {
-        Some(FirstFactor::Password) => Some(language.say("your password", "Ihr Passwort")),
-        Some(FirstFactor::Pin) => Some(language.say("your PIN", "Ihre PIN")),
+/// Names the factors, but not where to type them, because Tessera cannot know the client's form.
+fn factors(language: Language, acceptance: &Acceptance) -> String {
+    use TokenType::{Email, Fido2, Ocra2, Push, Qr, Sms, Tan, U2f, Voice};
+
+    let first = match acceptance.first_factor {
+        Some(FirstFactor::Password) => language.say("your password", "Ihr Passwort"),
+        Some(FirstFactor::Pin) => language.say("your PIN", "Ihre PIN"),
         None if acceptance.factors == 2 => {
             return say!(language, "Sign in with your passkey.", "Melden Sie sich mit Ihrem Passkey an.");
         }
-        Some(FirstFactor::Application) | None => None,
-    };
-    let first = match secret {
-        Some(secret) => say!(language, "Type {secret}.", "Geben Sie {secret} ein."),
-        None => language.say("Sign in as usual.", "Melden Sie sich wie gewohnt an.").to_owned(),
-    };
-    // Recovery codes are described only if nothing else works.
-    let methods = acceptance.methods.iter();
-    let Some(method) = methods.min_by_key(|method| **method == TokenType::Tan) else { return first };
-    let second = match (
-        separate_step(language, *method),
-        secret.filter(|_| position != CodePosition::NextPage),
-    ) {
-        (Some(step), _) => step,
-        (None, None) => language.say(
-            "When asked for a code, type only the code.",
-            "Wenn Sie nach einem Code gefragt werden, geben Sie nur den Code ein.",
-        ),
-        (None, Some(secret)) if position == CodePosition::After => {
-            return say!(
-                language,
-                "Type {secret} and then the code, in the same field and without a space.",
-                "Geben Sie {secret} und direkt dahinter den Code ein, im selben Feld und ohne Leerzeichen."
-            );
-        }
-        (None, Some(secret)) => {
-            return say!(
-                language,
-                "Type the code and then {secret}, in the same field and without a space.",
-                "Geben Sie den Code und direkt dahinter {secret} ein, im selben Feld und ohne Leerzeichen."
-            );
+        Some(FirstFactor::Application) | None => {
+            language.say("your usual sign-in", "Ihre gewohnte Anmeldung")
         }
     };
-    format!("{first} {second}")
-}
-
-/// Returns `None` for a method whose code can be typed at once.
-fn separate_step(language: Language, method: TokenType) -> Option<&'static str> {
-    use TokenType::{Email, Fido2, Ocra2, Push, Qr, Sms, U2f, Voice};
-
-    let steps: [(&[TokenType], _, _); 4] = [
-        (
-            &[Push],
-            "Then approve the request on your phone.",
-            "Bestätigen Sie dann die Anfrage auf Ihrem Handy.",
-        ),
-        (&[Fido2, U2f], "Then use your passkey.", "Verwenden Sie dann Ihren Passkey."),
-        (
-            &[Qr, Ocra2],
-            "Then answer the request with your app.",
-            "Beantworten Sie dann die Anfrage mit Ihrer App.",
-        ),
-        (
-            &[Sms, Email, Voice],
-            "Then type the code that you receive.",
-            "Geben Sie dann den Code ein, den Sie erhalten.",
-        ),
-    ];
-    steps
-        .into_iter()
-        .find(|(methods, ..)| methods.contains(&method))
-        .map(|(_, english, german)| language.say(english, german))
+    // Recovery codes are named only if nothing else works.
+    let second = match acceptance.methods.iter().min_by_key(|method| **method == Tan) {
+        None => return say!(language, "Use {first}.", "Verwenden Sie {first}."),
+        Some(Push) => language.say("the approval on your phone", "die Bestätigung auf Ihrem Handy"),
+        Some(Fido2 | U2f) => language.say("your passkey", "Ihren Passkey"),
+        Some(Qr | Ocra2) => language.say("the answer from your app", "die Antwort Ihrer App"),
+        Some(Sms | Email | Voice) => language.say("the code that you receive", "den Code, den Sie erhalten"),
+        Some(Tan) => language.say("a recovery code", "einen Notfallcode"),
+        Some(_) => language.say("the code from your app or token", "den Code aus Ihrer App oder Ihrem Token"),
+    };
+    say!(language, "Use {first} and {second}.", "Verwenden Sie {first} und {second}.")
 }
 
 #[cfg(test)]
@@ -166,21 +116,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn steps_follow_the_first_factor_and_the_method() {
-        use CodePosition::{After, Before, NextPage};
+    fn the_administrators_sentence_replaces_the_factors_but_no_rejection() {
         use FirstFactor::{Application, Password, Pin};
         use TokenType::{Push, Tan, Totp};
 
-        for (first_factor, methods, position, start) in [
-            (Password, vec![Totp], After, "Type your password and then the code,"),
-            (Password, vec![Totp], NextPage, "Type your password. When asked for a code, type only"),
-            (Pin, vec![Totp], Before, "Type the code and then your PIN,"),
-            (Application, vec![Totp], After, "Sign in as usual. When asked for a code, type only"),
-            (Password, vec![Tan, Push], After, "Type your password. Then approve"),
+        for (first_factor, methods, expected) in [
+            (Password, vec![Totp], "Use your password and the code from your app or token."),
+            (Pin, vec![], "Use your PIN."),
+            (Application, vec![Tan], "Use your usual sign-in and a recovery code."),
+            (Password, vec![Tan, Push], "Use your password and the approval on your phone."),
         ] {
-            let acceptance = Acceptance { first_factor: Some(first_factor), methods, factors: 2, rule: None };
-            let text = steps(Language::English, &acceptance, position);
-            assert!(text.starts_with(start), "{text}");
+            let accepted = Outcome::Accepted(Acceptance {
+                first_factor: Some(first_factor),
+                methods,
+                factors: 2,
+                rule: None,
+            });
+            assert_eq!(describe(Language::English, &accepted, ""), expected);
+            assert_eq!(describe(Language::English, &accepted, "Use both fields."), "Use both fields.");
         }
+        let rejected = Outcome::Rejected(Rejection::Reason(FailureReason::TokenHasNoPin));
+        assert!(describe(Language::English, &rejected, "Use both fields.").starts_with("You need a PIN"));
     }
 }

@@ -29,6 +29,12 @@ pub(super) struct Options {
     /// password was correct.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     otp_prompt: Option<bool>,
+    /// What users see instead of the name, such as `Office VPN`; empty for the name
+    #[arg(long, value_name = "TEXT")]
+    title: Option<String>,
+    /// One sentence in the portal that tells users what to type; empty for a general description
+    #[arg(long, value_name = "TEXT")]
+    instructions: Option<String>,
     /// Allowed token types, such as `totp,push`; empty for every second factor
     #[arg(long, value_name = "TYPES", value_delimiter = ',')]
     methods: Option<Vec<String>>,
@@ -119,6 +125,8 @@ impl Options {
         change.groups = (self.everyone || !self.group.is_empty()).then_some(self.group);
         change.first_factor = self.first_factor;
         change.otp_prompt = self.otp_prompt;
+        change.title = self.title;
+        change.instructions = self.instructions;
         change.methods = self.methods;
         change.grace_until = self.grace_until;
         change.enabled = self.enabled;

@@ -91,6 +91,8 @@ fn fields(status: &ApplicationStatus) -> Vec<(&'static str, String)> {
     let application = &status.application;
     let mut fields = vec![
         ("type", application.kind.clone()),
+        ("title", application.title.clone()),
+        ("instructions", application.instructions.clone()),
         ("enrolled", enrollment(status).unwrap_or_default()),
         ("RADIUS clients", application.radius_clients.join(", ")),
         ("addresses", application.addresses.join(", ")),

@@ -22,8 +22,10 @@ use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key, OidcOptions
 use crate::resolver::resolver_name::name_of;
 
 const KEYS: &str = "keys";
-const FIELDS: [&str; 20] = [
+const FIELDS: [&str; 22] = [
     "type",
+    "title",
+    "instructions",
     "enabled",
     "realm",
     "groups",
@@ -53,6 +55,8 @@ pub(super) fn describe(Application { record, networks, .. }: &Application) -> It
     let options = oidc.map(|client| client.options.clone()).unwrap_or_default();
     Item::default()
         .with("type", record.kind.name())
+        .with("title", Some(&*record.wording.title).filter(|text| !text.is_empty()))
+        .with("instructions", Some(&*record.wording.instructions).filter(|text| !text.is_empty()))
         .with("enabled", record.enabled)
         .with("realm", (!record.is_linotp()).then(|| record.realm.as_str()))
         .with("groups", json!(record.groups))
@@ -94,6 +98,8 @@ pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), 
         groups: Some(list(item, "groups", "names, or tables with name, resolver and id")?),
         first_factor: first_factor.or_else(|| (!is_linotp).then(FirstFactor::default)),
         prompts_for_otp: Some(item.flag("otp_prompt", false)?),
+        title: Some(item.text("title")),
+        instructions: Some(item.text("instructions")),
         methods: Some(parse_methods(&item.text("methods"))?),
         grace_until: Some(parse_last_day(&item.text("grace_until"))?),
         replies: Some(list(item, "replies", "tables with attributes and an optional group")?),

@@ -54,6 +54,10 @@ pub struct SetApplication {
     pub groups: Option<Vec<GroupChoice>>,
     pub first_factor: Option<FirstFactor>,
     pub prompts_for_otp: Option<bool>,
+    /// Empty shows users the name.
+    pub title: Option<String>,
+    /// Empty lets the portal describe the factors.
+    pub instructions: Option<String>,
     /// Empty allows every second factor that the connection can carry.
     pub methods: Option<Vec<TokenType>>,
     /// `Some(None)` ends the grace period.

@@ -31,6 +31,7 @@ pub(super) fn record() -> Record {
         methods: Some(vec![TokenType::Totp]),
         grace_until: Some(UnixMillis(400)),
         prompts_for_otp: false,
+        wording: Default::default(),
         replies: vec![GroupReplyV1 { group: None, attributes: "Class=a".into() }],
     }))
 }

@@ -32,6 +32,12 @@ const FIELDS: &[Param] = &[
         OneOf(&["radius", "pam", "api", "oidc", "linotp"]),
         "required for a new application; cannot be changed; `linotp` takes only `enabled` and the connection",
     ),
+    optional("title", Text, "what users see instead of the name; at most 64 characters"),
+    optional(
+        "instructions",
+        Text,
+        "a sentence in the portal that tells users what to type; at most 300 characters",
+    ),
     optional("enabled", Flag, "a disabled application rejects every login"),
     optional("realm", Text, "realm of the users; defaults to the default realm"),
     optional("groups", List, "names, DNs or IDs of the groups that may log in; if empty, everyone"),

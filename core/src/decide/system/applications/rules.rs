@@ -12,7 +12,7 @@ use crate::decide::system::radius_clients::known_realm;
 use crate::decision::{Refusal, Stop};
 use crate::policy::radius_reply::RadiusReply;
 use crate::record::{
-    ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1, TokenType,
+    ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1, TokenType, WordingV1,
 };
 use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
 use crate::time::{DateTime, UnixMillis};
@@ -23,6 +23,8 @@ const TEXT_BYTES_MAX: usize = 1024;
 const DAY_SECONDS: u64 = 86_400;
 /// A later end would turn the grace period into a permanent exemption.
 const GRACE_DAYS_MAX: u64 = 366;
+const TITLE_CHARS_MAX: usize = 64;
+const INSTRUCTIONS_CHARS_MAX: usize = 300;
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(untagged)]
@@ -93,6 +95,12 @@ impl SetApplication {
         record.enabled = self.enabled.unwrap_or(record.enabled);
         record.first_factor = self.first_factor.unwrap_or(record.first_factor);
         record.prompts_for_otp = self.prompts_for_otp.unwrap_or(record.prompts_for_otp);
+        if let Some(title) = &self.title {
+            record.wording.title = one_line("title", title, TITLE_CHARS_MAX)?;
+        }
+        if let Some(instructions) = &self.instructions {
+            record.wording.instructions = one_line("instructions", instructions, INSTRUCTIONS_CHARS_MAX)?;
+        }
         if let Some(methods) = &self.methods {
             record.methods = checked_methods(record.kind, methods)?;
         }
@@ -149,6 +157,8 @@ impl SetApplication {
             ("groups", self.groups.as_ref().is_some_and(|all| !all.is_empty())),
             ("first_factor", self.first_factor.is_some()),
             ("otp_prompt", self.prompts_for_otp == Some(true)),
+            ("title", self.title.as_ref().is_some_and(|text| !text.trim().is_empty())),
+            ("instructions", self.instructions.as_ref().is_some_and(|text| !text.trim().is_empty())),
             ("methods", self.methods.as_ref().is_some_and(|all| !all.is_empty())),
             ("grace_until", self.grace_until.flatten().is_some()),
             ("replies", self.replies.as_ref().is_some_and(|all| !all.is_empty())),
@@ -174,6 +184,7 @@ impl SetApplication {
             grace_until: None,
             replies: Vec::new(),
             prompts_for_otp: false,
+            wording: WordingV1::default(),
         })
     }
 
@@ -197,6 +208,14 @@ impl SetApplication {
         }
         known_realm(configuration, realm)
     }
+}
+
+fn one_line(name: &'static str, text: &str, chars_max: usize) -> Result<Box<str>, Refusal> {
+    let text = text.trim();
+    if text.chars().count() > chars_max || text.contains(char::is_control) {
+        return Err(Refusal::invalid(name, format!("must be one line of at most {chars_max} characters")));
+    }
+    Ok(text.into())
 }
 
 fn checked_methods(kind: ApplicationKind, methods: &[TokenType]) -> Result<Option<Vec<TokenType>>, Refusal> {

@@ -421,3 +421,26 @@ fn only_members_with_an_address_and_no_token_can_be_invited() {
     add_token(&mut state, "NO-PIN", Some(("staff", "u1")), &["corp"]);
     assert_eq!(ssh_status(&mut state).enrollment, Some(Enrollment { with_unusable_tokens: 1, ..one }));
 }
+
+#[test]
+fn the_title_and_instructions_stay_until_they_are_cleared() {
+    let mut state = as_root();
+    let mut save = |title: Option<&str>, instructions: Option<&str>| {
+        let [title, instructions] = [title, instructions].map(|text| text.map(str::to_owned));
+        let saved = state.run(&SetApplication { title, instructions, ..radius("vpn", "192.0.2.1") });
+        saved.map(|saved| {
+            format!(
+                "{}: {}",
+                saved.entry.application.title(),
+                saved.entry.application.record.wording.instructions
+            )
+        })
+    };
+    assert_eq!(save(Some(" Büro "), Some("Use both fields.")).unwrap(), "Büro: Use both fields.");
+    assert_eq!(save(None, None).unwrap(), "Büro: Use both fields.");
+    assert_eq!(save(Some(""), None).unwrap(), "vpn: Use both fields.");
+    assert!(save(Some(&"ü".repeat(64)), None).is_ok());
+    for invalid in ["ü".repeat(65).as_str(), "two\nlines"] {
+        assert!(save(Some(invalid), None).unwrap_err().to_string().contains("one line of at most 64"));
+    }
+}

@@ -303,6 +303,7 @@ fn reports_grace_periods_and_empty_groups() {
             methods: None,
             grace_until: Some(UnixMillis::from_seconds(until)),
             prompts_for_otp: false,
+            wording: Default::default(),
             replies: Vec::new(),
         };
         state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
@@ -323,6 +324,7 @@ fn reports_unconnected_applications_and_autoenrollment_under_linotps_rules() {
         methods: Some(vec![TokenType::Totp]),
         grace_until: None,
         prompts_for_otp: false,
+        wording: Default::default(),
         replies: Vec::new(),
     };
     state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
@@ -360,6 +362,7 @@ fn reports_a_push_only_application_without_plain_confirmation() {
         methods: Some(vec![TokenType::Push]),
         grace_until: None,
         prompts_for_otp: false,
+        wording: Default::default(),
         replies: Vec::new(),
     };
     state.put(Key::Application("desktop".into()), Record::Application(Arc::new(application)));

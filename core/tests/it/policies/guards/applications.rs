@@ -47,6 +47,7 @@ pub(super) fn application(site: &mut Site, name: &str, change: impl FnOnce(&mut 
         methods: None,
         grace_until: None,
         prompts_for_otp: false,
+        wording: Default::default(),
         replies: Vec::new(),
     };
     change(&mut record);
@@ -627,7 +628,7 @@ fn a_challenge_ends_with_the_first_factor_that_opened_it() {
                         selection: Selection { serial: Some("S1".to_owned()), ..Selection::default() },
                         changes: vec![TokenProperty::Pin("9876".into())],
                     },
-                )
+                );
             },
             false,
         ),
@@ -657,4 +658,19 @@ fn a_challenge_that_follows_a_change_of_the_first_factor_works() {
     set_first_factor(&mut site, FirstFactor::Password);
     let id = site.challenge(&request("hans", PASSWORD));
     assert!(site.state.run(&answer("hans", &site.received_code(), &id)).unwrap().accepted());
+}
+
+#[test]
+fn a_challenge_ends_with_the_password_that_opened_it() {
+    for entry in LOGIN_ENTRY_POINTS {
+        for (password, is_accepted) in [(PASSWORD, true), ("another", false)] {
+            let mut site = site();
+            application(&mut site, "vpn", |vpn| vpn.prompts_for_otp = true);
+            let id = transaction(&site.log_in_at(entry, request("hans", PASSWORD)));
+            site.state.directory.first_mut().unwrap().password = password.to_owned();
+            let verdict = site.log_in_at(entry, answer("hans", HOTP_CODES[0], &id));
+            assert_eq!(verdict.accepted(), is_accepted, "{entry:?}");
+            assert!(!answer_is_accepted(&mut site.state, &id, HOTP_CODES[0]));
+        }
+    }
 }

@@ -27,6 +27,10 @@ pub(super) struct Application {
     /// `radius`, `pam`, `api`, `oidc` or `linotp`.
     #[serde(rename = "type")]
     kind: &'static str,
+    /// What users see instead of the name, or empty.
+    title: String,
+    /// What the portal tells users to type, or empty.
+    instructions: String,
     enabled: bool,
     /// `null` for `linotp`, where the request and the policies choose.
     realm: Option<String>,
@@ -131,6 +135,8 @@ impl Application {
         Self {
             name: entry.application.name.to_string(),
             kind: record.kind.name(),
+            title: record.wording.title.to_string(),
+            instructions: record.wording.instructions.to_string(),
             enabled: record.enabled,
             realm: (!record.is_linotp()).then(|| record.realm.to_string()),
             groups: groups.collect(),
