@@ -1,5 +1,6 @@
 //! [`Call`]: the request context passed to handlers.
 
+mod browser;
 mod selfservice;
 
 use std::future::Future;

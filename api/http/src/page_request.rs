@@ -74,7 +74,7 @@ pub enum Area {
 }
 
 impl Area {
-    const fn prefix(self) -> &'static str {
+    pub const fn prefix(self) -> &'static str {
         match self {
             Self::Admin => "/manage/",
             Self::Portal => SELFSERVICE_PATH_PREFIX,

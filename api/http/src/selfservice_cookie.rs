@@ -54,7 +54,7 @@ impl UserCookie {
     }
 }
 
-fn derive_csrf_token(cookie: &str) -> String {
+pub(crate) fn derive_csrf_token(cookie: &str) -> String {
     tessera_core::text::base64url::encode(&hmac_sha256(cookie.as_bytes(), &[b"forms"]))
 }
 

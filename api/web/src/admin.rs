@@ -28,7 +28,6 @@ pub(crate) mod reports;
 pub(crate) mod resolvers;
 pub(crate) mod self_enrollment;
 pub(crate) mod settings;
-pub(crate) mod sign_out;
 pub(crate) mod sinks;
 pub(crate) mod subscription;
 pub(crate) mod token_import;

@@ -26,6 +26,7 @@ mod oidc;
 mod routes;
 mod selfservice;
 mod sign_in;
+mod sign_out;
 
 pub use error_page::handler::ERROR_PAGES;
 pub use routes::routes;

@@ -1,4 +1,3 @@
 //! What OpenID Connect adds to the sign-in: dead ends and the sign-out.
 
-pub(crate) mod logout;
 pub(crate) mod view;

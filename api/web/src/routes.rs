@@ -1,14 +1,14 @@
 //! Route table for the web UI.
 
 use tessera_api_http::endpoint::{
-    ADMIN_CHECKED_IN_HANDLER, Access, Methods, SESSION, requires_action, requires_action_local,
+    ADMIN_CHECKED_IN_HANDLER, Access, Methods, requires_action, requires_action_local,
 };
 use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
 
 use crate::admin::cluster::{actions, add_node, backup, keys};
 use crate::sign_in::{first_step, second_step, setup};
-use crate::{admin, assets, brand, language, oidc, selfservice};
+use crate::{admin, assets, brand, language, selfservice, sign_out};
 
 /// Registers the admin UI and self-service portal routes.
 pub fn routes(table: RouteTable) -> RouteTable {
@@ -34,7 +34,7 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         .add_page("/static/logo", Get, Open, brand::handler::logo)
         .add_page("/manage/login", Any, Open, first_step::login)
         .add_page("/manage/waiting", Post, Open, second_step::poll)
-        .add_page("/manage/logout", Post, SESSION, admin::sign_out::logout)
+        .add_page("/manage/logout", Post, Open, sign_out::sign_out)
         .add_page("/manage/language", Post, Open, language::set_language)
         .add_admin_page("/manage/", Get, admin::dashboard::handler::page)
         .add_admin_page("/manage/checklist", Post, admin::dashboard::handler::checklist_action)
@@ -153,7 +153,7 @@ fn add_oidc_routes(table: RouteTable) -> RouteTable {
         .add_page("/selfservice/setup/new/{type}", Any, Open, setup::enroll_type)
         .add_page("/selfservice/setup/try/{serial}", Any, Open, setup::verify)
         .add_page("/selfservice/setup/waiting", Get, Open, second_step::poll)
-        .add_page("/oidc/logout", Any, Open, oidc::logout::logout)
+        .add_page("/oidc/logout", Any, Open, sign_out::for_client)
         .add_page("/oidc/language", Post, Open, language::set_language)
 }
 
@@ -174,7 +174,7 @@ fn add_selfservice_routes(mut table: RouteTable) -> RouteTable {
         .add_page("/selfservice/ready", Get, Open, selfservice::enrollment_link::ready_page)
         .add_page("/selfservice/help", Get, Open, selfservice::account_pages::help)
         .add_page("/selfservice/language", Post, Open, language::set_language)
-        .add_page("/selfservice/logout", Post, User, selfservice::account_pages::logout)
+        .add_page("/selfservice/logout", Post, Open, sign_out::sign_out)
         .add_page("/selfservice/try/{serial}", Any, User, selfservice::verify_token::verify)
         .add_page("/selfservice/waiting", Get, User, second_step::poll);
     if table.shared.settings.selfservice_dir.is_some() {

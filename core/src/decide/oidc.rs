@@ -9,6 +9,7 @@
 //! the commit.
 
 pub mod authorize;
+pub mod browser;
 pub mod claims;
 pub mod issue;
 pub mod redeem;

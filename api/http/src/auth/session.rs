@@ -166,6 +166,28 @@ pub fn names(state: &dyn StateRead, keyring: &Keyring) -> Result<CookieNames, In
     Ok(CookieNames::new(&key(state, keyring).ok_or(InvalidToken)?))
 }
 
+/// Returns the names of this cluster's cookies if the request has one, even one whose session is over.
+pub(crate) fn presented_names(
+    state: &dyn StateRead,
+    keyring: &Keyring,
+    headers: &HeaderMap,
+) -> Option<CookieNames> {
+    let key = key(state, keyring)?;
+    let names = names_for(&key, headers);
+    let has_cookie =
+        names.tokens(headers).into_iter().flatten().any(|token| jwt::is_signed_with_key(token, &key));
+    has_cookie.then_some(names)
+}
+
+/// Leaves LinOTP's names to another cluster that is using them.
+fn names_for(key: &[u8], headers: &HeaderMap) -> CookieNames {
+    let mut names = CookieNames::new(key);
+    let [_, common] = names.tokens(headers);
+    names.sets_linotp_names =
+        common.is_none_or(|token| token.is_empty() || jwt::is_signed_with_key(token, key));
+    names
+}
+
 /// Extends a session, keeping its ID.
 pub fn renew(
     state: &dyn StateRead,
@@ -271,12 +293,9 @@ pub struct RequestCredentials<'a> {
 impl RequestCredentials<'_> {
     /// Validates the session. `state` must be up to date so that no logout is missed.
     pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, InvalidToken> {
-        let mut names = CookieNames::new(key);
-        let tokens = names.tokens(self.headers);
-        let [_, common] = tokens;
-        names.sets_linotp_names =
-            common.is_none_or(|token| token.is_empty() || jwt::is_signed_with_key(token, key));
-        let claims = tokens
+        let names = names_for(key, self.headers);
+        let claims = names
+            .tokens(self.headers)
             .into_iter()
             .flatten()
             .find_map(|token| self.check_token(token, &names, state, key, now).ok())

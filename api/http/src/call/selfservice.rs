@@ -1,6 +1,7 @@
 //! Runs requests in a self-service session, and sets its cookies.
 
 use tessera_core::context::Request;
+use tessera_core::decide::oidc::browser::{BrowserSessions, InBrowser};
 use tessera_core::decide::selfservice::session::{InSession, SelfServiceAction, SessionCredential};
 use tessera_core::decide::selfservice::sign_in::{ExplainedSignIn, SignIn, SignInFailure};
 use tessera_core::decide::stored::sessions::{IssuedSession, SessionKind};
@@ -10,6 +11,7 @@ use tessera_core::record::SessionStage;
 use super::Call;
 use crate::auth::cookie;
 use crate::error::Failure;
+use crate::page_request::Area;
 use crate::reply::{Reply, date};
 use crate::selfservice_cookie::{UserCookie, page_cookie_name};
 use crate::throttle::RejectionDelay;
@@ -60,7 +62,13 @@ impl Call {
         request: R,
     ) -> Result<Result<T, SignInFailure>, Failure> {
         let started_at = tokio::time::Instant::now();
-        let outcome = match self.run_as_action(action, request).await {
+        // LinOTP's self-service application is not part of a browser's sign-in, and administrators have accounts of their own.
+        let browser = if self.page_request.area == Area::Admin {
+            BrowserSessions::default()
+        } else {
+            self.browser_sessions()
+        };
+        let outcome = match self.run_as_action(action, InBrowser(browser, request)).await {
             Ok(outcome) => outcome,
             Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => Err(SignInFailure::Unavailable),
             Err(Failure::Refused { .. }) => Err(SignInFailure::Undisclosed),

@@ -3,9 +3,10 @@
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::json;
 
+use super::browser::{ANSWER_FIELD, Browser};
 use super::site::{PASSWORD, Site, run_cases};
 use crate::cases::cases;
-use crate::server::Server;
+use crate::server::{self, Server};
 
 const RETURN: &str = "post_logout_redirect_uri=https://wiki.example.com/cb/bye";
 const CONFIRMATION: &str = "action=\"/oidc/logout";
@@ -20,6 +21,9 @@ cases! {
     a_hint_ends_its_session_without_the_cookie,
     a_desktop_app_may_return_to_any_loopback_port,
     without_a_cookie_or_hint_no_session_is_found,
+    signing_out_anywhere_ends_every_session_of_the_browser,
+    a_client_ends_the_portal_only_if_the_user_agrees,
+    a_sign_in_ends_the_sessions_of_the_previous_user,
 }
 
 async fn without_a_cookie_or_hint_no_session_is_found(site: &Site<'_>) {
@@ -138,4 +142,60 @@ async fn a_desktop_app_may_return_to_any_loopback_port(site: &Site<'_>) {
             site.browser().open(&format!("/oidc/logout?client_id={id}&post_logout_redirect_uri={uri}")).await;
         assert_eq!(reply.header("location") == uri, is_public, "{}", reply.summary());
     }
+}
+
+async fn enter_portal(site: &Site<'_>, browser: &mut Browser<'_>, user: &str) {
+    let form = browser.enter_password("/selfservice/login", user, PASSWORD).await.form(ANSWER_FIELD);
+    browser.submit(&form, &format!("otp={}", site.otp())).await;
+}
+
+/// Returns whether a copy of the cookies opens the portal, the wiki and the admin UI.
+async fn open_parts(site: &Site<'_>, browser: &Browser<'_>) -> Vec<bool> {
+    let mut found = Vec::new();
+    for url in ["/selfservice/", &site.wiki.url(""), "/manage/tokens"] {
+        found.push(!browser.clone().open(url).await.asks_for_password());
+    }
+    found
+}
+
+async fn signing_out_anywhere_ends_every_session_of_the_browser(site: &Site<'_>) {
+    for place in ["portal", "admin UI", "client"] {
+        let (mut browser, tokens) = site.sign_in("alice").await;
+        enter_portal(site, &mut browser, "alice").await;
+        browser.enter_password("/manage/login", server::ADMIN, server::PASSWORD).await;
+        let copy = browser.clone();
+        assert_eq!(open_parts(site, &copy).await, [true; 3], "{place}");
+        assert!(browser.open("/selfservice/login").await.text().contains("signed in as alice"));
+        // The tab was opened before the last sign-in.
+        let stale = Some("csrf_token=stale");
+        let page = match place {
+            "portal" => browser.navigate("/selfservice/logout", stale).await,
+            "admin UI" => browser.navigate("/manage/logout", stale).await,
+            _ => browser.open(&format!("/oidc/logout?id_token_hint={}", tokens.id_token)).await,
+        };
+        assert!(!page.text().contains("signed in as"), "{place}");
+        assert_eq!(open_parts(site, &copy).await, [false; 3], "{place}");
+        assert!(browser.cookies.is_empty() && !tokens.are_valid(site.node()).await, "{place}");
+    }
+}
+
+async fn a_client_ends_the_portal_only_if_the_user_agrees(site: &Site<'_>) {
+    let mut browser = site.browser();
+    enter_portal(site, &mut browser, "alice").await;
+    let (copy, form) = (browser.clone(), browser.open("/oidc/logout").await.form(CONFIRMATION));
+    browser.submit(&form, "csrf_token=guessed").await;
+    assert_eq!(open_parts(site, &copy).await, [true, false, false]);
+    assert!(browser.submit(&form, "").await.text().contains("You are signed out"));
+    assert_eq!(open_parts(site, &copy).await, [false; 3]);
+}
+
+async fn a_sign_in_ends_the_sessions_of_the_previous_user(site: &Site<'_>) {
+    let (mut browser, tokens) = site.sign_in("alice").await;
+    browser.enter_password("/selfservice/login", "bob", "wrong").await;
+    assert!(tokens.are_valid(site.node()).await);
+    enter_portal(site, &mut browser, "bob").await;
+    assert_eq!(open_parts(site, &browser).await, [true, false, false]);
+    assert!(!tokens.are_valid(site.node()).await);
+    browser.sign_in(&site.wiki.url(""), "alice", PASSWORD, &site.otp()).await.code();
+    assert_eq!(open_parts(site, &browser).await, [false, true, false]);
 }

@@ -25,7 +25,7 @@ pub(crate) struct NoMethod<'a> {
 impl SignInView<'_> {
     /// Returns the second step's lead, and the links below its form.
     pub(crate) fn second_factor(&self, login: &str) -> (String, Html) {
-        let (viewer, name) = (self.viewer, &self.sign_in.application.name);
+        let (viewer, name) = (self.viewer, self.sign_in.application.title());
         let links = html! {
             (self.other_account())
             li { details {
@@ -44,7 +44,7 @@ impl SignInView<'_> {
 
     pub(crate) fn no_method(&self, page: &NoMethod<'_>) -> PortalPage {
         let (viewer, application) = (self.viewer, &self.sign_in.application);
-        let (name, login) = (&application.name, page.login);
+        let (name, login) = (application.title(), page.login);
         if let Some(offers) = &page.offers {
             let lead = say!(
                 viewer.language,
@@ -76,7 +76,7 @@ impl SignInView<'_> {
     }
 
     pub(crate) fn no_access(&self, login: &str) -> PortalPage {
-        let (language, name) = (self.viewer.language, &self.sign_in.application.name);
+        let (language, name) = (self.viewer.language, self.sign_in.application.title());
         let title = say!(language, "You have no access to {name}", "Sie haben keinen Zugriff auf {name}");
         let lead = say!(
             language,
@@ -88,7 +88,7 @@ impl SignInView<'_> {
     }
 
     pub(crate) fn continue_as(&self, login: &str) -> PortalPage {
-        let (viewer, name) = (self.viewer, &self.sign_in.application.name);
+        let (viewer, name) = (self.viewer, self.sign_in.application.title());
         let title = say!(viewer.language, "Continue to {name} as {login}", "Als {login} weiter zu {name}");
         let lead = say!(
             viewer.language,
@@ -122,7 +122,7 @@ pub(crate) fn not_pending(viewer: Viewer<'_>, restart_url: &str) -> PortalPage {
     PortalPage::narrow(title, lead, main_link(restart_url, viewer.say("Continue", "Weiter")))
 }
 
-pub(super) fn sign_out(viewer: Viewer<'_>, login: &str, address: &str) -> PortalPage {
+pub(crate) fn sign_out(viewer: Viewer<'_>, login: &str, address: &str) -> PortalPage {
     let lead = say!(
         viewer.language,
         "You are signed in as {login}. To stay signed in, close this page.",
@@ -132,7 +132,7 @@ pub(super) fn sign_out(viewer: Viewer<'_>, login: &str, address: &str) -> Portal
     PortalPage::narrow(viewer.say("Do you want to sign out?", "Möchten Sie sich abmelden?"), &lead, body)
 }
 
-pub(super) fn signed_out(viewer: Viewer<'_>) -> PortalPage {
+pub(crate) fn signed_out(viewer: Viewer<'_>) -> PortalPage {
     let lead = viewer.say(
         "Applications that you have opened may keep you signed in. On a shared computer, sign out of each one.",
         "In bereits geöffneten Anwendungen bleiben Sie möglicherweise angemeldet. Melden Sie sich an einem gemeinsam genutzten Computer auch dort ab.",
@@ -140,7 +140,7 @@ pub(super) fn signed_out(viewer: Viewer<'_>) -> PortalPage {
     PortalPage::narrow(viewer.say("You are signed out", "Sie sind abgemeldet"), lead, html! {})
 }
 
-pub(super) fn no_session(viewer: Viewer<'_>) -> PortalPage {
+pub(crate) fn no_session(viewer: Viewer<'_>) -> PortalPage {
     let lead = viewer.say(
         "No session was ended. If you are signed in elsewhere, sign out in that browser.",
         "Es wurde keine Sitzung beendet. Wenn Sie anderswo angemeldet sind, melden Sie sich in jenem Browser ab.",

@@ -1,20 +1,12 @@
-//! The portal's sign-out and help pages.
+//! The portal's help page.
 
 use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
-use tessera_core::decide::selfservice::session::SignOut;
-use tessera_core::decision::Refusal;
+use tessera_api_http::reply::Reply;
 
 use super::context::public_page;
 use super::layout::{HOME, PortalPage, Viewer};
-
-/// `POST /selfservice/logout`.
-pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
-    call.run_as_action("userservice/logout", SignOut(call.user_session().ok_or(Refusal::NoSession)?)).await?;
-    Ok(call.with_portal_cookie(see_other("/selfservice/login?did=leave"), None))
-}
 
 /// `GET /selfservice/help`.
 pub(crate) async fn help(call: Call) -> Result<Reply, Failure> {

@@ -1,6 +1,7 @@
 //! The first step: a name and password, or a passkey alone.
 
 use http::StatusCode;
+use maud::{Html, html};
 use tessera_api_http::auth::session::ScopedToken;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -233,7 +234,7 @@ async fn form(call: &Call, flow: &Flow, error: Option<&FormError>) -> Result<Rep
 }
 
 fn application_form(call: &Call, flow: &Flow, sign_in: &SignInPage, error: Option<&FormError>) -> Reply {
-    let (viewer, name) = (Viewer::anonymous(call, flow), &sign_in.application.name);
+    let (viewer, name) = (Viewer::anonymous(call, flow), sign_in.application.title());
     if let Some(login) = &sign_in.denied_login {
         let content = SignInView { viewer, sign_in }.no_access(login);
         return web_page(portal_layout(call, &sign_in.login_page).page(viewer, &content))
@@ -276,9 +277,29 @@ fn render(
         passkey: info.passkey.as_ref(),
         ..step
     };
-    let content = match title {
+    let mut content = match title {
         Some(title) => PortalPage { title, intro: String::new(), ..step.render(viewer) },
         None => step.render(viewer),
     };
+    content.body = html! { (content.body) (still_signed_in(call, viewer)) };
     web_page(portal_layout(call, info).page(viewer, &content))
+}
+
+/// A sign-in form suggests that nobody is signed in, so it says if someone is.
+fn still_signed_in(call: &Call, viewer: Viewer<'_>) -> Html {
+    let store = call.shared.node.store();
+    let Some(login) = call.browser_sessions().signed_in(&*store.view(), store.now()) else { return html! {} };
+    let (csrf, address) =
+        (&call.sign_out_token().unwrap_or_default(), format!("{}logout", call.page_request.area.prefix()));
+    let text = say!(
+        viewer.language,
+        "This browser is signed in as {login}.",
+        "Dieser Browser ist als {login} angemeldet."
+    );
+    html! {
+        div.block {
+            p.soft { (text) }
+            (Viewer { csrf, ..viewer }.button(&address, "leave", "", viewer.say("Sign out", "Abmelden")))
+        }
+    }
 }

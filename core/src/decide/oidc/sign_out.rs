@@ -2,20 +2,21 @@
 
 use std::sync::Arc;
 
+use super::browser::{BrowserSessions, audit_sign_out};
 use super::request::{BrowserRequest, RequestError, is_registered, with_query};
 use super::session;
-use crate::audit::account::account_of;
 use crate::configuration::application::LoginClient;
 use crate::context::{Context, Request};
 use crate::decide::stored::sessions::{self, SessionKind};
 use crate::decision::Stop;
 use crate::record::{Key, OidcSessionV1};
 
-/// `oidc/logout`: ends the browser's sessions and the one that the hint names, with all their tokens. Works even if the
+/// `oidc/logout`: ends all of the browser's sessions and the one that the hint names, with all their tokens. Works even if the
 /// resolver is down.
 #[derive(Clone, Debug)]
 pub struct OidcSignOut {
     pub request: BrowserRequest,
+    pub browser: BrowserSessions,
     /// Whether the user has agreed on our own page.
     pub is_confirmed: bool,
 }
@@ -35,9 +36,25 @@ pub enum SignOutStep {
 
 impl Request for OidcSignOut {
     type Reply = Result<SignOutStep, RequestError>;
+    /// A session may have just been created on another node, and finding none commits nothing.
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let step = self.sign_out(cx);
+        let location = self.validate(cx);
+        let step = match self.browser.login(cx) {
+            // A faulty request gets no redirect, but must not leave the user unable to sign out.
+            Some(login) if !self.is_confirmed && (location.is_err() || !self.has_matching_hint(cx)) => {
+                Ok(SignOutStep::Confirm { login })
+            }
+            Some(_) => {
+                self.browser.end(cx)?;
+                if location.is_ok() {
+                    self.end_hinted(cx);
+                }
+                Ok(SignOutStep::Done { location: location.ok().flatten() })
+            }
+            None => location.and_then(|location| self.without_session(cx, location)),
+        };
         if !cx.audit.success {
             cx.skip_commit();
         }
@@ -46,24 +63,18 @@ impl Request for OidcSignOut {
 }
 
 impl OidcSignOut {
-    fn sign_out(&self, cx: &mut Context<'_>) -> Result<SignOutStep, RequestError> {
-        let (request, location) = (&self.request, self.validate(cx));
-        if let Some(id) = request.cookie.as_ref().map(|cookie| SessionKind::Oidc.id(cookie))
-            && let Some(record) = session::load(cx, &id)
-        {
-            let base = &record.base;
-            let hint_matches = record.proof.as_ref().and_then(|proof| request.hint_matches(proof));
-            // A faulty request gets no redirect, but must not leave the user unable to sign out.
-            if !self.is_confirmed && (location.is_err() || hint_matches != Some(true)) {
-                return Ok(SignOutStep::Confirm { login: base.login.to_string() });
-            }
-            end(cx, &id, &record);
-            if location.is_ok() {
-                self.end_hinted(cx);
-            }
-            return Ok(SignOutStep::Done { location: location.ok().flatten() });
-        }
-        let location = location?;
+    fn has_matching_hint(&self, cx: &mut Context<'_>) -> bool {
+        let own =
+            self.request.cookie.as_ref().and_then(|cookie| session::load(cx, &SessionKind::Oidc.id(cookie)));
+        own.and_then(|own| self.request.hint_matches(own.proof.as_ref()?)) == Some(true)
+    }
+
+    fn without_session(
+        &self,
+        cx: &mut Context<'_>,
+        location: Option<String>,
+    ) -> Result<SignOutStep, RequestError> {
+        let request = &self.request;
         // A hashed `sid` names no session. A browser that still has a cookie has shown that its session is over.
         if request.cookie.is_none()
             && request.hint.as_ref().is_some_and(|hint| hint.session.len() != session::ID_LEN)
@@ -117,10 +128,6 @@ impl OidcSignOut {
 }
 
 fn end(cx: &mut Context<'_>, id: &Arc<str>, record: &OidcSessionV1) {
-    let base = &record.base;
-    if !cx.audit.success {
-        (cx.audit.user, cx.audit.realm) = ((*base.login).into(), base.realm.as_str().into());
-        (cx.audit.account, cx.audit.success) = (account_of(&base.owner), true);
-    }
+    audit_sign_out(cx, &record.base);
     session::end(cx, id, record);
 }
