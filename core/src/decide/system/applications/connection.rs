@@ -100,7 +100,9 @@ impl SetApplication {
         clients: &mut Vec<RadiusClientName>,
         is_new: bool,
     ) -> Result<Option<SecretText>, Stop> {
-        let addresses = self.addresses.clone().filter(|text| has_text(Some(text)));
+        // Clearing the addresses of the only client must fail, instead of seeming to succeed.
+        let has_one_client = !is_new && clients.len() == 1;
+        let addresses = self.addresses.clone().filter(|text| has_one_client || has_text(Some(text)));
         let changes_client = addresses.is_some()
             || self.secret.is_some()
             || self.certificate.is_some()
