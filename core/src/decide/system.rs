@@ -15,4 +15,5 @@ pub mod settings;
 pub mod setup_checklist;
 pub mod sinks;
 pub mod strict;
+pub mod submission;
 pub mod subscription;

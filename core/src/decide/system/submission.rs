@@ -1,0 +1,140 @@
+//! Applies a form once, and only to the records that it showed.
+//!
+//! The transaction that makes the change also stores a receipt, so that any node can answer a double click or a reload
+//! with the first result.
+
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use serde::{Deserialize, Serialize};
+
+use crate::context::{Context, Request};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::{Key, Record, ReplyV1};
+use crate::secret::{Keyring, Purpose, Sealed, SecretText};
+
+/// The parameter that a refusal names if the form is stale.
+pub const REVISION: &str = "revision";
+const RECEIPT_TTL_SECONDS: u64 = 600;
+
+#[derive(Clone, Debug)]
+pub struct Submission<R: Request> {
+    pub request: R,
+    /// All that the form sent, and a secret of the session. Submissions with the same content are repetitions.
+    pub content: SecretText,
+    /// The records that the form edits.
+    pub records: Vec<Key>,
+    /// The configuration's revision when the form was opened. `None` if the request detects conflicts by itself.
+    pub revision: Option<u64>,
+    /// Finds the secret that the request has generated, if any.
+    pub generated_secret: fn(&R::Reply) -> Option<SecretText>,
+}
+
+#[derive(Debug)]
+pub struct Submitted<T> {
+    /// `None` for a repetition, which has changed nothing.
+    pub reply: Option<T>,
+    pub secret: Option<SecretText>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Receipt {
+    /// Which of the records existed after the change.
+    existing: Vec<bool>,
+    /// Sealed with a key that only the submission's content yields, because application keys are otherwise only hashed.
+    secret: Option<String>,
+}
+
+impl<R: Request> Request for Submission<R> {
+    type Reply = Submitted<R::Reply>;
+    const NEEDS_READ_BARRIER: bool = true;
+    const QUESTIONS_MAX: usize = R::QUESTIONS_MAX;
+    const REQUIRED_RIGHT: Option<SystemRight> = R::REQUIRED_RIGHT;
+
+    fn needs_long_timeout(&self) -> bool {
+        self.request.needs_long_timeout()
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let receipts = Receipts::new(cx, &self.content, &self.records)?;
+        if let Some(repeated) = receipts.find(cx)? {
+            cx.audit.success = true;
+            cx.note("repeated submission; nothing changed");
+            return Ok(repeated);
+        }
+        if self.revision.is_some_and(|opened| last_change(cx, &self.records) > opened) {
+            return Err(Refusal::Conflict("changed since the form was loaded".to_owned())
+                .about(REVISION)
+                .into());
+        }
+        let reply = self.request.decide(cx)?;
+        let secret = (self.generated_secret)(&reply);
+        receipts.store(cx, secret.as_ref())?;
+        Ok(Submitted { reply: Some(reply), secret })
+    }
+}
+
+/// Reads and writes the receipt of one submission.
+struct Receipts<'a> {
+    key: Key,
+    keyring: Keyring,
+    records: &'a [Key],
+}
+
+impl<'a> Receipts<'a> {
+    fn new(cx: &Context<'_>, content: &SecretText, records: &'a [Key]) -> Result<Self, Stop> {
+        let cluster = cx.facts.keyring;
+        let derive = |label| {
+            cluster.fingerprint(SecretText::new(format!("{label} {}", content.expose())).expose().as_bytes())
+        };
+        Ok(Self {
+            key: Key::Reply(format!("form {}", HEXLOWER.encode(&derive("receipt id")?)).into()),
+            keyring: Keyring::new(cluster.active(), &derive("receipt key")?),
+            records,
+        })
+    }
+
+    /// Finds nothing once the records have changed again, because the first result would no longer be true.
+    fn find<T>(&self, cx: &mut Context<'_>) -> Result<Option<Submitted<T>>, Stop> {
+        let Some(slot) = cx.view.read(&self.key) else { return Ok(None) };
+        let Record::Reply(stored) = &slot.record else { return Ok(None) };
+        let receipt = stored.detail.as_deref().and_then(|text| serde_json::from_str::<Receipt>(text).ok());
+        let Some(receipt) = receipt.filter(|receipt| {
+            stored.expires_at > cx.facts.now
+                && receipt.existing == self.existing(cx)
+                && last_change(cx, self.records) <= slot.revision.0
+        }) else {
+            return Ok(None);
+        };
+        let sealed = receipt.secret.as_deref().and_then(Sealed::from_text);
+        let opened =
+            sealed.map(|sealed| self.keyring.open(Purpose::Cluster, "receipt", &sealed)).transpose()?;
+        let secret = opened.map(|bytes| SecretText::new(String::from_utf8_lossy(&bytes).into_owned()));
+        Ok(Some(Submitted { reply: None, secret }))
+    }
+
+    fn store(&self, cx: &mut Context<'_>, secret: Option<&SecretText>) -> Result<(), Stop> {
+        let seal = |secret: &SecretText| {
+            self.keyring.seal(Purpose::Cluster, "receipt", secret.expose().as_bytes(), cx.random.bytes())
+        };
+        let secret = secret.map(seal).transpose()?.map(|sealed| sealed.to_text());
+        let detail =
+            serde_json::to_string(&Receipt { existing: self.existing(cx), secret }).ok().map(Box::from);
+        // The record's key already identifies the submission, so the hash of the request is not used.
+        let marker = ReplyV1::marker(
+            cx.facts.keyring.hash_pin("", cx.random.bytes())?,
+            cx.facts.now.plus_seconds(RECEIPT_TTL_SECONDS),
+        );
+        cx.view.put(self.key.clone(), Record::Reply(Arc::new(ReplyV1 { detail, ..marker })));
+        Ok(())
+    }
+
+    fn existing(&self, cx: &mut Context<'_>) -> Vec<bool> {
+        self.records.iter().map(|key| cx.view.get(key).is_some()).collect()
+    }
+}
+
+fn last_change(cx: &mut Context<'_>, records: &[Key]) -> u64 {
+    records.iter().filter_map(|key| cx.view.read(key)).map(|slot| slot.revision.0).max().unwrap_or(0)
+}
