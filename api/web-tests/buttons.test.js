@@ -271,6 +271,7 @@ test("add, test, pause and remove an event sink", async (context) => {
   await admin.press("Save");
   await admin.expectText("'<b>login</b>' matches no event type");
   await admin.fill("Event types", "login.*");
+  await admin.press("Webhook options");
   await admin.fill("Authorization header", "Bearer x");
   await admin.press("Save");
   assert.match(await page.locator(".secret").innerText(), /^whsec_/);

@@ -17,6 +17,7 @@ pub mod doctor;
 pub(crate) mod enroll;
 mod field_translations;
 mod flash;
+mod forms;
 mod health_cache;
 pub(crate) mod invitations;
 pub(crate) mod leavers;

@@ -14,7 +14,8 @@ use std::collections::BTreeMap;
 
 use maud::{Html, html};
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::system::applications::ApplicationStatus;
+use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus};
+use tessera_core::record::Key;
 use tessera_core::user::ApplicationName;
 
 use crate::admin::context::AdminContext;
@@ -33,6 +34,12 @@ pub(crate) fn url(name: &str) -> String {
 
 pub(crate) fn logins_url(name: &str) -> String {
     format!("{}?application={}", Section::Audit.url(), url_encode(name))
+}
+
+/// Returns the records behind an application's page.
+fn records(entry: &ApplicationEntry) -> Vec<Key> {
+    let clients = entry.radius_clients.iter().map(|client| Key::RadiusClient(client.name.clone()));
+    clients.chain([Key::Application(entry.application.name.clone())]).collect()
 }
 
 /// Renders a page that has a single task.

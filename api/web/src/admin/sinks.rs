@@ -1,4 +1,5 @@
 //! `/manage/sinks`: event sinks.
 
 pub(crate) mod handler;
+mod table;
 mod view;

@@ -13,9 +13,10 @@ use tessera_core::secret::SecretText;
 use super::labels::{kind_label, warning};
 use super::{LIST_URL, WRITE, oidc, task_page, url};
 use crate::admin::context::AdminContext;
+use crate::admin::forms::Editor;
 use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, button, copyable_secret};
+use crate::components::{Icon, button, copyable_secret};
 
 const KEY_FILE: &str = "/etc/security/tessera.key";
 
@@ -80,7 +81,7 @@ impl Connection<'_> {
                 }
             }
             @if may_write && !record.is_radius() && !record.connection.is_public() && keys.len() < 2 {
-                (Form { action: &page, csrf: &self.ctx.csrf }.button("", "action", "add-key", language.say("Add a key", "Schlüssel hinzufügen")))
+                (Editor::open(self.call).form(&page, "", &html! { button.button name="action" value="add-key" { (language.say("Add a key", "Schlüssel hinzufügen")) } }))
             }
         }
     }

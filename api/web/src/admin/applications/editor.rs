@@ -1,5 +1,5 @@
 //! The form that adds or changes an application.
 
-mod draft;
 pub(super) mod handler;
+pub(super) mod table;
 mod view;

@@ -2,12 +2,11 @@
 
 use maud::{Html, html};
 use tessera_api_http::language::Language;
-use tessera_api_http::params::Params;
 use tessera_core::decide::system::applications::ApplicationEntry;
-use tessera_core::record::{OidcClientV1, OidcOptionsV1, SigningAlgorithm};
+use tessera_core::record::{OidcClientV1, SigningAlgorithm};
 
-use crate::components::field;
-use crate::components::form::dropdown;
+use crate::admin::forms::Control::{Choice, Lines, Number, Text};
+use crate::admin::forms::{Control, Field, Group};
 
 const fn client_type(language: Language, is_public: bool) -> &'static str {
     match is_public {
@@ -71,79 +70,60 @@ pub(super) fn client_settings(language: Language, entry: &ApplicationEntry) -> H
     }
 }
 
-/// Returns the values with which to show the form again. They need not be valid, and are never saved.
-pub(super) fn from_form(params: &Params) -> OidcClientV1 {
-    let urls = |name| params.text(name).unwrap_or_default().split_whitespace().map(Into::into).collect();
-    OidcClientV1 {
-        redirect_uris: urls("redirect_uris"),
-        logout_uris: urls("logout_uris"),
-        is_public: params.is_set("public"),
-        algorithm: params.text("algorithm").and_then(SigningAlgorithm::find).unwrap_or_default(),
-        email_verified: params.is_set("email_verified"),
-        options: OidcOptionsV1 {
-            has_refresh_tokens: params.is_set("refresh_tokens"),
-            token_seconds: params.text("token_lifetime").and_then(|text| text.parse().ok()),
-            claimed_groups: None,
-            omits_email: !params.is_set("claim_email"),
-        },
-        ..OidcClientV1::default()
-    }
+pub(super) fn fields(
+    language: Language,
+    client: &OidcClientV1,
+    claimed_groups: String,
+) -> [Group<'static>; 2] {
+    let say = |english, german| language.say(english, german);
+    let switch = |label: fn(Language, bool) -> &'static str| {
+        Control::either(label(language, false), label(language, true))
+    };
+    let main = [
+        Field::new("redirect_uris", say("Redirect URIs", "Redirect-URIs"), Lines).value(client.redirect_uris.join("\n")).main().help(say(
+            "The exact callback URLs, one per line, such as https://wiki.example.com/callback",
+            "Die genauen Callback-URLs, eine pro Zeile, etwa https://wiki.example.com/callback",
+        )),
+        Field::new("claim_groups", say("Claimed groups", "Gemeldete Gruppen"), Text).value(claimed_groups).help(say(
+            "The groups by which the application grants rights, separated by commas. * sends all.",
+            "Die Gruppen, nach denen die Anwendung Rechte vergibt, durch Kommas getrennt. * sendet alle.",
+        )),
+        Field::new("claim_email", say("Email claim", "E-Mail-Claim"), switch(email_claim)).on(!client.options.omits_email).help(say(
+            "Applications may link accounts by address, so send it only if users cannot change their own.",
+            "Anwendungen verknüpfen Konten teils über die Adresse. Senden Sie sie nur, wenn Benutzer die eigene nicht ändern können.",
+        )),
+    ];
+    [Group::new(main).class("question for-oidc"), options(language, client)]
 }
 
-pub(super) fn fields(language: Language, draft: &OidcClientV1, claimed_groups: &str) -> Html {
-    let urls = |name: &str, urls: &[Box<str>]| {
-        html! { textarea.input.code id=(name) name=(name) rows="2" spellcheck="false" autocapitalize="none" { (urls.join("\n")) } }
+fn options(language: Language, client: &OidcClientV1) -> Group<'static> {
+    let (say, options) = (|english, german| language.say(english, german), &client.options);
+    let switch = |label: fn(Language, bool) -> &'static str| {
+        Control::either(label(language, false), label(language, true))
     };
-    // An unchecked box would send nothing, which keeps the stored value.
-    let switch = |name: &str, label: fn(Language, bool) -> &'static str, is_on: bool| {
-        dropdown(
-            name,
-            &[("0", label(language, false)), ("1", label(language, true))],
-            if is_on { "1" } else { "0" },
-        )
-    };
-    let algorithms = SigningAlgorithm::ALL.map(|algorithm| (algorithm.name(), algorithm.name()));
-    let is_customized = draft.is_public
-        || draft.email_verified
-        || draft.options.has_refresh_tokens
-        || draft.options.token_seconds.is_some()
-        || !draft.logout_uris.is_empty()
-        || draft.algorithm != SigningAlgorithm::default();
-    html! {
-        div.question.for-oidc {
-            (field("redirect_uris", language.say("Redirect URIs", "Redirect-URIs"),
-                language.say("The exact callback URLs, one per line, such as https://wiki.example.com/callback",
-                    "Die genauen Callback-URLs, eine pro Zeile, etwa https://wiki.example.com/callback"),
-                None, &urls("redirect_uris", &draft.redirect_uris)))
-            (field("claim_groups", language.say("Claimed groups", "Gemeldete Gruppen"),
-                language.say("The groups by which the application grants rights, separated by commas. * sends all.",
-                    "Die Gruppen, nach denen die Anwendung Rechte vergibt, durch Kommas getrennt. * sendet alle."),
-                None, &html! { input.input #claim_groups name="claim_groups" value=(claimed_groups) spellcheck="false" autocapitalize="none"; }))
-            (field("claim_email", language.say("Email claim", "E-Mail-Claim"),
-                language.say("Applications may link accounts by address, so send it only if users cannot change their own.",
-                    "Anwendungen verknüpfen Konten teils über die Adresse. Senden Sie sie nur, wenn Benutzer die eigene nicht ändern können."),
-                None, &switch("claim_email", email_claim, !draft.options.omits_email)))
-            details open[is_customized] {
-                summary.label { (language.say("More client options", "Weitere Client-Optionen")) }
-                (field("logout_uris", language.say("Logout URIs", "Logout-URIs"),
-                    language.say("Where users may return after signing out.", "Wohin Benutzer nach dem Abmelden zurückkehren dürfen."),
-                    None, &urls("logout_uris", &draft.logout_uris)))
-                (field("public", language.say("Client type", "Client-Typ"),
-                    language.say("Choose public only for an app that runs on the user’s device.", "Öffentlich ist nur für Apps gedacht, die auf dem Gerät des Benutzers laufen."),
-                    None, &switch("public", client_type, draft.is_public)))
-                (field("email_verified", language.say("Email addresses", "E-Mail-Adressen"),
-                    language.say("Report them as verified only if users cannot change their own in the directory.",
-                        "Melden Sie sie nur als bestätigt, wenn Benutzer die eigene im Verzeichnis nicht ändern können."),
-                    None, &switch("email_verified", email_state, draft.email_verified)))
-                (field("refresh_tokens", language.say("Refresh tokens", "Refresh-Token"),
-                    language.say("With them, the application notices when a user loses access.", "Damit bemerkt die Anwendung, wenn ein Benutzer den Zugriff verliert."),
-                    None, &switch("refresh_tokens", refresh_state, draft.options.has_refresh_tokens)))
-                (field("token_lifetime", language.say("Token lifetime in seconds", "Token-Gültigkeit in Sekunden"), "", None,
-                    &html! { input.input #token_lifetime name="token_lifetime" type="number" value=(draft.options.token_lifetime()); }))
-                (field("algorithm", language.say("Signature", "Signatur"),
-                    language.say("ES256 is faster, but not every client supports it.", "ES256 ist schneller, wird aber nicht von jedem Client unterstützt."),
-                    None, &dropdown("algorithm", &algorithms, draft.algorithm.name())))
-            }
-        }
-    }
+    let algorithms =
+        Choice(SigningAlgorithm::ALL.map(|algorithm| (algorithm.name(), algorithm.name())).into());
+    let fields = [
+        Field::new("logout_uris", say("Logout URIs", "Logout-URIs"), Lines).value(client.logout_uris.join("\n"))
+            .help(say("Where users may return after signing out.", "Wohin Benutzer nach dem Abmelden zurückkehren dürfen.")),
+        Field::new("public", say("Client type", "Client-Typ"), switch(client_type)).on(client.is_public)
+            .help(say("Choose public only for an app that runs on the user’s device.", "Öffentlich ist nur für Apps gedacht, die auf dem Gerät des Benutzers laufen.")),
+        Field::new("email_verified", say("Email addresses", "E-Mail-Adressen"), switch(email_state)).on(client.email_verified)
+            .help(say("Report them as verified only if users cannot change their own in the directory.",
+                        "Melden Sie sie nur als bestätigt, wenn Benutzer die eigene im Verzeichnis nicht ändern können.")),
+        Field::new("refresh_tokens", say("Refresh tokens", "Refresh-Token"), switch(refresh_state)).on(options.has_refresh_tokens)
+            .help(say("With them, the application notices when a user loses access.", "Damit bemerkt die Anwendung, wenn ein Benutzer den Zugriff verliert.")),
+        Field::new("token_lifetime", say("Token lifetime in seconds", "Token-Gültigkeit in Sekunden"), Number).value(options.token_lifetime().to_string()),
+        Field::new("algorithm", say("Signature", "Signatur"), algorithms).value(client.algorithm.name())
+            .help(say("ES256 is faster, but not every client supports it.", "ES256 ist schneller, wird aber nicht von jedem Client unterstützt.")),
+    ];
+    let is_customized = client.is_public
+        || client.email_verified
+        || options.has_refresh_tokens
+        || options.token_seconds.is_some()
+        || !client.logout_uris.is_empty()
+        || client.algorithm != SigningAlgorithm::default();
+    Group::new(fields)
+        .class("question for-oidc")
+        .collapsible(say("More client options", "Weitere Client-Optionen"), is_customized)
 }

@@ -5,20 +5,22 @@ use std::collections::BTreeMap;
 use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::configuration::fields::{Field, FieldType};
+use tessera_core::configuration::fields::{self, FieldType};
 use tessera_core::decide::system::provider::ProviderUsage;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
+use tessera_core::secret::url_password::SECRET_MASK;
 
 use super::fields::{
     channel_label, class_label, class_name, classes, fields_of, has_timeout_setting, recipient,
 };
 use super::view::url;
 use crate::admin::field_translations;
+use crate::admin::forms::{Control, Editor, Field, Group};
 use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{checkbox, dialog_buttons, dropdown, text, url_encode};
+use crate::components::form::{dialog_buttons, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Note, Tone, button, field, hidden_input};
+use crate::components::{Form, Note, Tone, button, field};
 use crate::layout::Section;
 
 /// The displayed value of a setting. Never contains a password.
@@ -33,37 +35,9 @@ pub(crate) enum Value {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FormValues {
     pub(crate) values: BTreeMap<&'static str, Value>,
-    pub(crate) timeout: String,
     pub(crate) json: String,
     /// The JSON as it was when the form was opened, used to detect edits.
     pub(crate) original_json: String,
-    /// The recipient of the test message.
-    pub(crate) to: String,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Problem {
-    Refused(String),
-    NameTaken,
-    /// The provider was modified after the form was opened.
-    Conflict,
-}
-
-impl Problem {
-    fn text(&self, language: Language) -> &str {
-        match self {
-            Self::Refused(text) => text,
-            Self::NameTaken => language.say(
-                "A provider with this name already exists.",
-                "Einen Anbieter mit diesem Namen gibt es schon.",
-            ),
-            Self::Conflict => language.say(
-                "This provider was changed while you were editing it. Save again to overwrite those changes.",
-                "Dieser Anbieter wurde inzwischen geändert. Speichern Sie erneut, um diese Änderungen zu \
-                 überschreiben.",
-            ),
-        }
-    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -74,7 +48,7 @@ pub(crate) struct TestResult {
     pub(crate) is_send_test: bool,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct Provider<'a> {
     pub(crate) channel: Channel,
     pub(crate) kind: ProviderClass,
@@ -86,7 +60,8 @@ pub(crate) struct Provider<'a> {
     pub(crate) used_by: &'a [ProviderUsage],
     /// The form's values, or `None` if the provider is password-protected.
     pub(crate) form: Option<&'a FormValues>,
-    pub(crate) problem: Option<&'a Problem>,
+    pub(crate) timeout: &'a str,
+    pub(crate) editor: &'a Editor,
     pub(crate) test_result: Option<&'a TestResult>,
     pub(crate) confirm_removal: bool,
     pub(crate) may_write: bool,
@@ -124,7 +99,6 @@ impl Provider<'_> {
                 }
                 @if self.is_new { (self.class_picker(language)) }
                 @if self.confirm_removal { (self.removal_dialog(language)) }
-                @if let Some(problem) = self.problem { p.problem role="alert" { (problem.text(language)) } }
                 (self.form(language))
                 @if !self.is_new { (self.delete_section(language)) }
             }
@@ -150,9 +124,17 @@ impl Provider<'_> {
     }
 
     fn form(&self, language: Language) -> Html {
+        let (editor, table) = (self.editor, self.table(language));
         let content = html! {
-            @if let Some(form) = self.form {
-                fieldset disabled[!self.may_write] { (self.fields(language, form)) }
+            // Pressing Enter activates the first button, and a recipient is typed to be tested.
+            button.hidden name="action" value="test" data-part="tested" tabindex="-1" aria-hidden="true" {}
+            @match editor.action() {
+                "test" => {}
+                "save" => (editor.not_saved(&table, &self.url())),
+                _ => (editor.alert(language.say("The action failed", "Die Aktion ist fehlgeschlagen"), &[], &self.url())),
+            }
+            @if self.form.is_some() {
+                fieldset disabled[!self.may_write] { (editor.fields(&table)) }
                 @if self.may_write {
                     (dialog_buttons(language, "main", "save", language.say("Save", "Speichern"), "/manage/messages"))
                 }
@@ -161,69 +143,52 @@ impl Provider<'_> {
                     "Dieser Anbieter ist mit einem Passwort geschützt, seine Einstellungen sind daher ausgeblendet. \
                      Zum Ändern rufen Sie system/setProvider mit dem Passwort auf.")) }
             }
-            (self.test_panel(language))
+            (self.test_panel(language, &table))
         };
-        Form { action: &self.url(), csrf: self.csrf }.wrap("", &content)
+        editor.form(&self.url(), "", &content)
     }
 
-    fn fields(&self, language: Language, form: &FormValues) -> Html {
-        let render_fields = |is_advanced: bool| {
+    pub(crate) fn table(&self, language: Language) -> Vec<Group<'static>> {
+        let Some(form) = self.form else { return Vec::new() };
+        let say = |english, german| language.say(english, german);
+        let settings = |is_advanced: bool| {
             let fields = fields_of(self.kind).filter(move |field| field.is_advanced == is_advanced);
-            html! { @for setting in fields { (setting_field(language, self.kind, &setting, form.values.get(setting.key))) } }
+            fields.map(|setting| setting_field(language, self.kind, &setting, form.values.get(setting.key)))
         };
-        let needs_password = form.values.values().any(|value| *value == Value::MustReenter);
-        // A browser cannot show the validation message for a required field inside a collapsed section.
-        let needs_advanced_secret = fields_of(self.kind)
-            .any(|field| field.is_advanced && form.values.get(field.key) == Some(&Value::MustReenter));
-        let timeout_help = language.say(
-            "For example 5, or 3,30 for separate connect and read timeouts",
-            "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt",
-        );
-        html! {
-            (hidden_input("seen", &form.original_json))
-            @if needs_password {
-                p.problem { (language.say("For security, enter the password again before you continue.",
-                    "Geben Sie das Passwort aus Sicherheitsgründen erneut ein.")) }
-            }
-            div.settings {
-                @if self.is_new {
-                    (field("name", language.say("Name", "Name"), language.say("Letters, digits, _ and -", "Buchstaben, Ziffern, _ und -"), None,
-                        &html! { input.input name="name" id="name" value=(self.name) required pattern="[A-Za-z0-9_\\-]+" autocomplete="off" autocapitalize="none" autofocus[self.name.is_empty()]; }))
-                }
-                (render_fields(false))
-            }
-            details open[needs_advanced_secret] {
-                summary { (language.say("More settings", "Weitere Einstellungen")) }
-                div.settings {
-                    @if has_timeout_setting(self.kind) {
-                        (hidden_input("timeout", &form.timeout))
-                    } @else {
-                        (field("timeout", language.say("Timeout (seconds)", "Timeout (Sekunden)"), timeout_help, None, &text("timeout", "text", &form.timeout)))
-                    }
-                    (render_fields(true))
-                }
-            }
-            details {
-                summary { (language.say("Edit as text", "Als Text bearbeiten")) }
-                (field("config", language.say("All settings as JSON", "Alle Einstellungen als JSON"),
-                    language.say("Changes here override the fields above. Stored passwords appear as asterisks.",
-                        "Änderungen hier haben Vorrang vor den Feldern oben. Gespeicherte Passwörter erscheinen als \
-                         Sternchen."),
-                    None, &text_area("config", &form.json, true)))
-            }
-        }
+        let name = Field::new("name", "Name", Control::Text)
+            .help(say("Letters, digits, _ and -", "Buchstaben, Ziffern, _ und -"));
+        let control = if has_timeout_setting(self.kind) { Control::Hidden } else { Control::Text };
+        let timeout = Field::new("timeout", say("Timeout (seconds)", "Timeout (Sekunden)"), control)
+            .value(self.timeout)
+            .help(say(
+                "For example 5, or 3,30 for separate connect and read timeouts",
+                "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt",
+            ));
+        let json = Field::new("config", say("All settings as JSON", "Alle Einstellungen als JSON"), Control::Lines).value(&form.json).help(say(
+            "Changes here override the fields above. Stored passwords appear as asterisks.",
+            "Änderungen hier haben Vorrang vor den Feldern oben. Gespeicherte Passwörter erscheinen als Sternchen.",
+        ));
+        let text = [json, Field::hidden("seen", &form.original_json)]
+            .map(|field| Field { shows_input: false, ..field });
+        vec![
+            Group::new(self.is_new.then_some(name).into_iter().chain(settings(false))).class("settings"),
+            Group::new([timeout].into_iter().chain(settings(true)))
+                .class("settings")
+                .collapsible(say("More settings", "Weitere Einstellungen"), false),
+            Group::new(text).collapsible(say("Edit as text", "Als Text bearbeiten"), false),
+        ]
     }
 
-    fn test_panel(&self, language: Language) -> Html {
-        let (label, example) = recipient(self.channel, language);
-        let to = self.form.map_or("", |form| form.to.as_str());
+    fn test_panel(&self, language: Language, table: &[Group<'_>]) -> Html {
+        let (label, placeholder) = recipient(self.channel, language);
+        let to = Field { placeholder, ..Field::new("to", label, Control::Text) };
         html! {
             section.trial aria-label=(language.say("Test", "Test")) {
                 @if self.may_write {
                     div.field {
                         label for="to" { (label) }
                         div.row {
-                            input.input #to name="to" value=(to) placeholder=(example) autocomplete="off";
+                            (self.editor.input(&to, None))
                             button.button name="action" value="test" data-part="tested" { (language.say("Test", "Testen")) }
                         }
                         span.help {
@@ -239,6 +204,7 @@ impl Provider<'_> {
                     div #tested {
                         p.wait.soft { (language.say("Waiting for a response…", "Warten auf Antwort…")) }
                         @if let Some(result) = self.test_result { (result.render(language)) }
+                        @if self.editor.action() == "test" { (self.editor.alert(language.say("Not tested", "Nicht getestet"), table, &self.url())) }
                     }
                 }
             }
@@ -337,49 +303,41 @@ impl TestResult {
     }
 }
 
-fn text_area(name: &str, value: &str, is_code: bool) -> Html {
-    let rows = value.lines().count().clamp(2, 16);
-    html! {
-        // Add a leading newline, because browsers strip the first one from a textarea.
-        textarea.input.code[is_code] name=(name) id=(name) rows=(rows) spellcheck="false" { "\n" (value) }
-    }
-}
-
-fn setting_field(language: Language, kind: ProviderClass, setting: &Field, value: Option<&Value>) -> Html {
+fn setting_field(
+    language: Language,
+    kind: ProviderClass,
+    setting: &fields::Field,
+    value: Option<&Value>,
+) -> Field<'static> {
     let (label, help) = field_translations::provider_field_texts(language, kind, setting);
-    let name = setting.key;
-    let displayed = match value {
-        Some(Value::Text(text)) => text.as_str(),
-        Some(Value::Stored | Value::MustReenter) | None => "",
+    let help = match setting.value_type == FieldType::Mapping {
+        true => language.say("One per line, e.g. “customer: 17”", "Einer pro Zeile, etwa „kunde: 17“"),
+        false => help,
     };
-    let default = Some(setting.default_value()).filter(|default| !default.is_empty());
-    let input = match setting.value_type {
-        FieldType::Switch => return checkbox(name, "true", displayed == "true", label),
-        FieldType::Text => {
-            html! { input.input name=(name) id=(name) value=(displayed) placeholder=[default] autocomplete="off" autocapitalize="none" spellcheck="false"; }
-        }
-        FieldType::Number => {
-            html! { input.input name=(name) id=(name) value=(displayed) placeholder=[default] inputmode="numeric" autocomplete="off"; }
-        }
-        FieldType::Secret => secret_input(language, name, value),
-        FieldType::Mapping | FieldType::Json => text_area(name, displayed, true),
-        FieldType::Multiline => text_area(name, displayed, false),
-        FieldType::Choice(all) => {
-            let options: Vec<_> = all.iter().map(|value| (*value, option_label(language, value))).collect();
-            dropdown(name, &options, displayed)
-        }
+    let field = Field {
+        placeholder: setting.default_value(),
+        // URLs and headers can contain passwords, too.
+        shows_input: false,
+        is_main: matches!(setting.role, Some(fields::Role::Server | fields::Role::Sender)),
+        ..Field::new(
+            setting.key,
+            label,
+            Control::of(setting.value_type, |value| option_label(language, value)),
+        )
+        .help(help)
     };
-    let help = match value {
-        Some(Value::Stored) => language.say(
-            "Leave empty to keep the stored password",
-            "Leer lassen, um das gespeicherte Passwort zu behalten",
-        ),
-        _ if setting.value_type == FieldType::Mapping => {
-            language.say("One per line, e.g. “customer: 17”", "Einer pro Zeile, etwa „kunde: 17“")
+    match value {
+        Some(Value::Text(text)) => field.value(text),
+        Some(Value::Stored) => {
+            Field { placeholder: language.say("stored", "gespeichert"), ..field }.help(language.say(
+                "Leave empty to keep the stored password",
+                "Leer lassen, um das gespeicherte Passwort zu behalten",
+            ))
         }
-        _ => help,
-    };
-    field(name, label, help, None, &input)
+        // A secret field with any value asks for it again.
+        Some(Value::MustReenter) => field.value(SECRET_MASK),
+        None => field,
+    }
 }
 
 fn option_label(language: Language, value: &str) -> &str {
@@ -393,17 +351,13 @@ fn option_label(language: Language, value: &str) -> &str {
     }
 }
 
-fn secret_input(language: Language, name: &str, value: Option<&Value>) -> Html {
-    let stored = value == Some(&Value::Stored);
-    html! {
-        input.input type="password" name=(name) id=(name) autocomplete="new-password" required[value == Some(&Value::MustReenter)]
-            placeholder=[stored.then(|| language.say("stored", "gespeichert"))];
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use std::sync::LazyLock;
+
     use super::*;
+
+    static EDITOR: LazyLock<Editor> = LazyLock::new(|| Editor::with_input(&[]));
 
     fn page(provider: &Provider<'_>) -> String {
         provider.render(Language::English).into_string()
@@ -419,7 +373,8 @@ mod tests {
             is_only_provider: false,
             used_by: &[],
             form,
-            problem: None,
+            timeout: "5",
+            editor: &EDITOR,
             test_result: None,
             confirm_removal: false,
             may_write: true,
@@ -447,7 +402,7 @@ mod tests {
         let page = |form: &FormValues| page(&provider(Some(form)));
         let mark = r#"autocomplete="new-password" required"#;
         assert!(page(&stored).contains("keep the stored password") && !page(&stored).contains(mark));
-        assert!(page(&submitted).contains("enter the password again") && page(&submitted).contains(mark));
+        assert!(page(&submitted).contains("Enter it again") && page(&submitted).contains(mark));
     }
 
     #[test]

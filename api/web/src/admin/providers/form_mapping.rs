@@ -5,13 +5,14 @@ use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::configuration::fields::is_set;
 use tessera_core::configuration::fields::provider::{OAUTH_CLIENT_SECRET, OAUTH_URL, key_of};
 use tessera_core::configuration::fields::transport::{Encryption, tls_switch};
-use tessera_core::configuration::fields::{Field, FieldType, Role};
+use tessera_core::configuration::fields::{Field, FieldType, Presence, Role};
 use tessera_core::decision::Refusal;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::url_password::{SECRET_MASK, with_masked_password};
 
 use super::fields::{ENCRYPTION, fields_of};
 use super::form::{self, FormValues};
+use crate::admin::forms::switch_value;
 
 pub(crate) fn default_config(kind: ProviderClass) -> Value {
     match kind {
@@ -37,7 +38,7 @@ pub(crate) struct Draft {
     pub(crate) problem: Option<Refusal>,
     values: FormValues,
     /// Whether the raw JSON was edited.
-    is_raw_edit: bool,
+    pub(crate) is_raw_edit: bool,
 }
 
 impl Draft {
@@ -61,8 +62,6 @@ impl Draft {
         let pretty_json =
             serde_json::from_str(submitted).map(|text: Value| pretty_json(&without_passwords(&text)));
         form_values.json = pretty_json.unwrap_or_else(|_| redact_secret_lines(submitted));
-        form_values.timeout = params.text("timeout").unwrap_or_default().to_owned();
-        form_values.to = params.text("to").unwrap_or_default().to_owned();
         Self { config, problem, values: form_values, is_raw_edit }
     }
 
@@ -92,8 +91,20 @@ pub(crate) fn form(kind: ProviderClass, config: &Value) -> FormValues {
         values: fields_of(kind).map(|field| (field.key, value(&field))).collect(),
         json: pretty_json(config),
         original_json: config.to_string(),
-        ..FormValues::default()
     }
+}
+
+/// Returns the first setting without which the provider cannot deliver. The API accepts such settings, as LinOTP's does.
+pub(crate) fn missing_setting(kind: ProviderClass, config: &str) -> Option<&'static str> {
+    let config: Value = serde_json::from_str(config).ok()?;
+    // The default sender is an address at example.com.
+    let is_required = |field: &Field| {
+        field.presence == Presence::Required
+            || (kind == ProviderClass::SmtpEmail && field.role == Some(Role::Sender))
+    };
+    let is_empty =
+        |field: &Field| find(&config, field.key).is_none_or(|value| to_plain_text(value).trim().is_empty());
+    fields_of(kind).filter(is_required).find(is_empty).map(|field| field.key)
 }
 
 /// Returns true if the login method needs this secret field: the client secret for OAuth, or the password otherwise.
@@ -130,9 +141,9 @@ fn text(kind: ProviderClass, config: &Value, field: &Field) -> String {
             Encryption::None => "none".to_owned(),
         },
         _ if tls_switch(kind) == Some(field.key) => {
-            (Encryption::of(kind, config) != Encryption::None).to_string()
+            switch_value(Encryption::of(kind, config) != Encryption::None).to_owned()
         }
-        (FieldType::Switch, _) => is_flag_enabled(config, field.key).to_string(),
+        (FieldType::Switch, _) => switch_value(is_flag_enabled(config, field.key)).to_owned(),
         // HTTP methods and authentication schemes are case-insensitive.
         (FieldType::Choice(all), Some(value)) => {
             let value = to_plain_text(value);
@@ -155,8 +166,7 @@ fn text(kind: ProviderClass, config: &Value, field: &Field) -> String {
 fn apply_fields(kind: ProviderClass, mut config: Value, params: &Params) -> (Value, Option<Refusal>) {
     let mut problem = None;
     for field in fields_of(kind) {
-        let is_switch = field.value_type == FieldType::Switch;
-        let Some(input) = params.text(field.key).or(is_switch.then_some("false")) else { continue };
+        let Some(input) = params.text(field.key) else { continue };
         let input = input.replace("\r\n", "\n");
         let input = input.trim();
         if field.is_secret() {
@@ -204,9 +214,11 @@ fn read(field: &Field, input: &str, before: Option<&Value>) -> Result<Option<Val
         return Ok(None);
     }
     Ok(Some(match field.value_type {
-        FieldType::Switch => Value::Bool(input == "true"),
+        FieldType::Switch => Value::Bool(input == switch_value(true)),
         FieldType::Number => Value::from(
-            input.parse::<u16>().map_err(|_| invalid_param(field.key, "expected a whole number"))?,
+            input
+                .parse::<u16>()
+                .map_err(|_| invalid_param(field.key, "expected a whole number up to 65535"))?,
         ),
         FieldType::Mapping => {
             let mut members = Map::new();

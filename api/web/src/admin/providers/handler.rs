@@ -1,27 +1,31 @@
 //! `/manage/messages`: message providers.
 
+use std::ops::ControlFlow;
+
 use serde_json::Value;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::provider::{
     DelProvider, ListProviders, ListedProvider, ProviderChangeOutcome, ProviderParams, SetDefaultProvider,
     SetProvider, TestProvider, TestProviderDraft, config_warnings,
 };
+use tessera_core::decide::system::submission::REVISION;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::ProviderTest;
 use tessera_core::message::provider_class::ProviderClass;
-use tessera_core::record::Channel;
+use tessera_core::record::{Channel, Key};
 use tessera_core::secret::SecretText;
 
 use super::fields::{class_name, classes, fields_of};
-use super::form::{FormValues, Problem, Provider, TestResult};
+use super::form::{FormValues, Provider, TestResult};
 use super::form_mapping::{self, Draft};
-use super::view::{ProvidersPage, Row, url};
+use super::view::{NAME_ESCAPE, ProvidersPage, Row, url};
 use crate::admin::context::AdminContext;
-use crate::admin::flash::{Flash, session_csrf};
-use crate::components::form::form_problem;
+use crate::admin::flash::Flash;
+use crate::admin::forms::{Editor, page_with_confirmation};
 use crate::layout::Section;
 
 /// Default provider timeout in seconds.
@@ -41,7 +45,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
         AdminContext::open(&call, Section::Messages).await?.require_permission("system/write")?;
     }
-    let (channel, name) = (channel(&call)?, call.path_param("name").to_owned());
+    let (editor, channel) = (Editor::open(&call), channel(&call)?);
+    let name = call.path_param("name").trim_start_matches(NAME_ESCAPE).to_owned();
     let all = list_providers(&call, channel).await?;
     let is_only = all.len() == 1;
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
@@ -49,7 +54,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let stored = found.ok_or_else(missing)?;
     let kind = kind(&stored).ok_or_else(|| invalid_param("class", "not supported by this version"))?;
     ProviderContext { channel, kind, name, is_only_provider: is_only, stored: Some(stored) }
-        .respond(call)
+        .respond(call, editor)
         .await
 }
 
@@ -62,7 +67,8 @@ pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
     let kind = all.iter().find(|kind| class_name(**kind) == requested).or(all.first());
     let kind = *kind.ok_or_else(|| invalid_param("type", "no provider class supports this type"))?;
     let name = call.params.text("name").unwrap_or_default().trim().to_owned();
-    ProviderContext { channel, kind, name, is_only_provider: false, stored: None }.respond(call).await
+    let editor = Editor::open(&call);
+    ProviderContext { channel, kind, name, is_only_provider: false, stored: None }.respond(call, editor).await
 }
 
 fn channel(call: &Call) -> Result<Channel, Refusal> {
@@ -118,27 +124,40 @@ struct ProviderContext {
     stored: Option<ListedProvider>,
 }
 
-enum ActionOutcome {
-    Reply(Reply),
-    Tested(TestResult),
-    Failed(Problem),
-}
-
 impl ProviderContext {
-    async fn respond(self, mut call: Call) -> Result<Reply, Failure> {
-        let Some(action) = call.params.get_owned("action") else {
-            return self.page(&call, self.form().as_ref(), None, None).await;
-        };
+    async fn respond(self, mut call: Call, mut editor: Editor) -> Result<Reply, Failure> {
         // If the form has no settings, the action applies to the stored provider.
-        let draft = call.params.has("config").then(|| Draft::read(self.kind, &call.params));
-        let (problem, test_result) = match self.run_action(&mut call, &action, draft.as_ref()).await {
-            Ok(ActionOutcome::Reply(reply)) => return Ok(reply),
-            Ok(ActionOutcome::Tested(test_result)) => (None, Some(test_result)),
-            Ok(ActionOutcome::Failed(problem)) => (Some(problem), None),
-            Err(failure) => (Some(Problem::Refused(form_problem(failure)?)), None),
-        };
+        let has_settings = !editor.action().is_empty() && call.params.has("config");
+        let draft = has_settings.then(|| Draft::read(self.kind, &call.params));
+        let mut test_result = None;
+        match Box::pin(self.run_action(&mut call, &editor, draft.as_ref())).await {
+            Ok(ControlFlow::Break(reply)) => return Ok(reply),
+            Ok(ControlFlow::Continue(result)) => test_result = result,
+            Err(failure) => editor.refuse(failure)?,
+        }
+        editor.refusal =
+            editor.refusal.map(|refusal| self.reworded(refusal, draft.as_ref(), editor.language));
         let form = draft.map(|draft| draft.redisplay(&self.initial_config())).or_else(|| self.form());
-        self.page(&call, form.as_ref(), problem.as_ref(), test_result.as_ref()).await
+        self.page(&call, &editor, form.as_ref(), test_result.as_ref()).await
+    }
+
+    fn reworded(&self, refusal: Refusal, draft: Option<&Draft>, language: Language) -> Refusal {
+        if let Refusal::InvalidParameter { name, problem } = &refusal
+            && name == "config"
+            && draft.is_some_and(|draft| !draft.is_raw_edit)
+        {
+            return Refusal::Invalid(problem.clone());
+        }
+        if self.stored.is_none() && refusal.parameter() == Some(REVISION) {
+            return Refusal::invalid(
+                "name",
+                language.say(
+                    "A provider with this name already exists.",
+                    "Einen Anbieter mit diesem Namen gibt es schon.",
+                ),
+            );
+        }
+        refusal
     }
 
     fn initial_config(&self) -> Value {
@@ -150,14 +169,8 @@ impl ProviderContext {
 
     /// Returns the initial form values, or `None` if the provider is password-protected.
     fn form(&self) -> Option<FormValues> {
-        let timeout = match &self.stored {
-            Some(stored) => {
-                stored.view.config.as_ref()?;
-                stored.view.timeout.clone()
-            }
-            None => DEFAULT_TIMEOUT.to_owned(),
-        };
-        Some(FormValues { timeout, ..form_mapping::form(self.kind, &self.initial_config()) })
+        let is_protected = self.stored.as_ref().is_some_and(|stored| stored.view.config.is_none());
+        (!is_protected).then(|| form_mapping::form(self.kind, &self.initial_config()))
     }
 
     fn params(&self) -> ProviderParams {
@@ -171,20 +184,25 @@ impl ProviderContext {
     async fn run_action(
         &self,
         call: &mut Call,
-        action: &str,
+        editor: &Editor,
         draft: Option<&Draft>,
-    ) -> Result<ActionOutcome, Failure> {
-        let page = url(self.channel, &self.name);
-        let csrf = session_csrf(call).to_owned();
-        let redirect = |keyword, page: &str| {
-            ActionOutcome::Reply(Flash::new(keyword, &self.name).redirect_in_session(&csrf, page))
-        };
+    ) -> Result<ControlFlow<Reply, Option<TestResult>>, Failure> {
+        let managed = call.params.take_secret("managed");
+        let (page, action) = (url(self.channel, &self.name), editor.action());
+        let redirect =
+            |keyword, page: &str| ControlFlow::Break(Flash::new(keyword, &self.name).redirect_to(call, page));
         match (action, draft) {
+            ("", _) => Ok(ControlFlow::Continue(None)),
             ("save", Some(draft)) => {
-                if let Some(problem) = self.find_conflict(call).await? {
-                    return Ok(ActionOutcome::Failed(problem));
+                let definition = self.definition(call, draft)?;
+                if let Some(key) = form_mapping::missing_setting(self.kind, &draft.config) {
+                    return Err(Refusal::MissingParameter(key).into());
                 }
-                call.run_as_action("system/setProvider", self.definition(call, draft)?).await?;
+                let record = Key::Provider(self.channel, self.name.as_str().into());
+                let mut submission = editor.submission(definition, vec![record], self.stored.is_none());
+                // The request would replace a provider of that name, but every stored one is newer than revision 0.
+                submission.revision.get_or_insert(0);
+                call.run_as_action("system/setProvider", submission).await?;
                 Ok(redirect(if self.stored.is_some() { "save" } else { "create" }, &page))
             }
             ("test", draft) => {
@@ -203,7 +221,11 @@ impl ProviderContext {
                             .await?
                     }
                 };
-                Ok(ActionOutcome::Tested(TestResult { problem, server_response: response, is_send_test }))
+                Ok(ControlFlow::Continue(Some(TestResult {
+                    problem,
+                    server_response: response,
+                    is_send_test,
+                })))
             }
             ("default", _) => {
                 ensure_changed(
@@ -213,7 +235,6 @@ impl ProviderContext {
                 Ok(redirect("default", &page))
             }
             ("remove", _) => {
-                let managed = call.params.take_secret("managed");
                 ensure_changed(
                     call.run_as_action(
                         "system/delProvider",
@@ -249,23 +270,11 @@ impl ProviderContext {
         })
     }
 
-    /// Checks whether saving would overwrite another provider or a concurrent change.
-    async fn find_conflict(&self, call: &Call) -> Result<Option<Problem>, Failure> {
-        if self.stored.is_none() {
-            let existing = list_providers(call, self.channel).await?;
-            let is_taken = existing.iter().any(|provider| provider.name.as_str() == self.name);
-            return Ok(is_taken.then_some(Problem::NameTaken));
-        }
-        let original =
-            call.params.text("seen").and_then(|original| serde_json::from_str::<Value>(original).ok());
-        Ok((original != Some(self.initial_config())).then_some(Problem::Conflict))
-    }
-
     async fn page(
         &self,
         call: &Call,
+        editor: &Editor,
         form: Option<&FormValues>,
-        problem: Option<&Problem>,
         test_result: Option<&TestResult>,
     ) -> Result<Reply, Failure> {
         let ctx = AdminContext::open(call, Section::Messages).await?;
@@ -278,13 +287,15 @@ impl ProviderContext {
             is_only_provider: self.is_only_provider,
             used_by: self.stored.as_ref().map_or(&[], |stored| &stored.used_by),
             form,
-            problem,
+            timeout: self.stored.as_ref().map_or(DEFAULT_TIMEOUT, |stored| &stored.view.timeout),
+            editor,
             test_result,
             confirm_removal: call.params.text("ask") == Some("remove"),
             may_write: ctx.has_right("system/write"),
             csrf: &ctx.csrf,
         };
-        Ok(ctx.page_with_flash(call, page.title(ctx.language), &page.render(ctx.language)))
+        let content = (page.title(ctx.language), &page.render(ctx.language));
+        Ok(page_with_confirmation(call, &ctx, content, &self.name, &page.table(ctx.language)))
     }
 }
 

@@ -33,8 +33,12 @@ impl Row {
     }
 }
 
+/// Keeps a provider named `new` apart from the page that adds one. No name contains it.
+pub(super) const NAME_ESCAPE: &str = "~";
+
 pub(crate) fn url(channel: Channel, name: &str) -> String {
-    format!("/manage/messages/{}/{}", channel.name(), url_encode(name))
+    let escape = if name == "new" { NAME_ESCAPE } else { "" };
+    format!("/manage/messages/{}/{escape}{}", channel.name(), url_encode(name))
 }
 
 #[derive(Clone, Debug)]

@@ -134,7 +134,7 @@ pub(crate) fn stored_values(view: &ResolverView) -> FieldValues {
 }
 
 /// Overwrites `values` with the submitted form values, except for secrets.
-pub(crate) fn merge_form_input(mut values: FieldValues, params: &Params) -> FieldValues {
+fn merge_form_input(mut values: FieldValues, params: &Params) -> FieldValues {
     let submitted = params.iter().filter(|(name, _)| !is_secret(name));
     values.extend(submitted.map(|(name, text)| (name.to_owned(), text.to_owned())));
     values

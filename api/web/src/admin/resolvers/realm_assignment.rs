@@ -82,6 +82,9 @@ pub(crate) async fn add_to_realm(call: &Call, realm: &RealmName, resolver: &str)
     let realms = call.run_as_action("system/getRealms", GetRealms::default()).await?;
     let existing = realms.iter().find(|existing| existing.name == *realm);
     let mut specs: Vec<_> = existing.map_or_else(Vec::new, |existing| existing.resolvers.iter().collect());
+    if specs.contains(&&view.spec) {
+        return Ok(());
+    }
     specs.push(&view.spec);
     set_realm(call, realm, &specs).await
 }

@@ -6,15 +6,18 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::system::settings::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
+use tessera_core::decide::system::submission::Submission;
 use tessera_core::decision::Refusal;
+use tessera_core::record::Key;
 use tessera_core::settings::masking::{Syntax, secrets};
-use tessera_core::settings::{check, find, stored_value};
+use tessera_core::settings::{check, find, stored_key, stored_value};
 
 use super::catalogue::{self, Group, Input, SettingSpec, table};
 use super::undo::{SavedChange, UndoRecord};
 use super::value;
 use super::view::{CustomSetting, Row, SettingsPage, Tab};
 use crate::admin::context::AdminContext;
+use crate::admin::forms::Editor;
 use crate::components::Tone;
 use crate::components::form::problem_text;
 use crate::components::form::url_encode;
@@ -22,37 +25,45 @@ use crate::layout::{Notice, Section};
 
 const PAGE: &str = Tab::Settings.url();
 
-/// Submitted values and their validation errors, by key.
 #[derive(Default)]
-struct Submission {
-    values: BTreeMap<String, String>,
-    problems: BTreeMap<String, String>,
-    /// Key and value of the setting being added.
-    new: (String, String),
-    new_setting_error: Option<String>,
+struct Problems {
+    by_key: BTreeMap<String, String>,
+    new_setting: Option<String>,
+}
+
+impl Problems {
+    fn is_empty(&self) -> bool {
+        self.by_key.is_empty() && self.new_setting.is_none()
+    }
 }
 
 pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
-    if call.params.has("action") {
-        AdminContext::open(&call, Section::Settings).await?.require_permission("system/write")?;
-    }
-    let submitted = match call.params.text("action") {
-        Some("save") => match save(&call).await? {
-            Ok(reply) => return Ok(reply),
-            Err(submitted) => submitted,
-        },
-        Some("undo") => match undo(&call).await? {
-            Ok(reply) => return Ok(reply),
-            Err(submitted) => submitted,
-        },
-        Some(_) | None => Submission::default(),
+    let (ctx, mut editor) = (AdminContext::open(&call, Section::Settings).await?, Editor::open(&call));
+    let mut problems = Problems::default();
+    let changes = match editor.action() {
+        "save" => edited_fields(&call, &mut problems),
+        "undo" => undo(&call),
+        _ => return render_page(&call, &ctx, &editor, &problems).await,
     };
-    render_page(&call, submitted).await
+    ctx.require_permission("system/write")?;
+    if problems.is_empty() {
+        match apply_changes(&call, &editor, changes).await {
+            Ok(reply) => return Ok(reply),
+            Err(failure @ Failure::Refused { refusal: Refusal::NotAllowed(_), .. }) => return Err(failure),
+            Err(failure) => editor.refuse(failure)?,
+        }
+    }
+    match &editor.refusal {
+        Some(Refusal::InvalidParameter { name, problem }) if name != new_setting(&call).0 => {
+            problems.by_key.insert(name.clone(), problem.clone());
+        }
+        Some(refusal) => problems.new_setting = Some(problem_text(refusal)),
+        None => {}
+    }
+    render_page(&call, &ctx, &editor, &problems).await
 }
 
-/// Saves the fields that changed. Returns the submitted values if validation fails.
-async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
-    let mut submission = Submission::default();
+fn edited_fields(call: &Call, problems: &mut Problems) -> Vec<SettingChange> {
     let mut changes = Vec::new();
     let fields: Vec<(String, String)> = call
         .params
@@ -63,15 +74,12 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
         .collect();
     let configuration = call.shared.node.configuration();
     for (key, original) in fields {
-        if call.params.has(&format!("drop:{key}")) {
+        if call.params.is_set(&format!("drop:{key}")) {
             changes.push(SettingChange { key, expected: original, value: None });
             continue;
         }
         let spec = catalogue::find(&key);
-        let input = call.params.text(&format!("set:{key}")).map(normalize_newlines);
-        let is_switch = spec.is_some_and(|spec| spec.input == Input::Switch);
-        // Browsers do not submit unchecked boxes.
-        let Some(input) = input.or_else(|| is_switch.then(|| "False".to_owned())) else { continue };
+        let Some(input) = call.params.text(&format!("set:{key}")).map(normalize_newlines) else { continue };
         let value = match spec {
             Some(spec) if original.is_empty() => {
                 let stored = configuration.settings.entry(&key).map(|_| configuration.settings.text(&key));
@@ -84,18 +92,15 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
             spec.filter(|spec| value.is_some() && check(spec.key, &stored_value(spec.key, &input)).is_err())
         {
             let expected = spec.validation_message(call.page_request.language);
-            submission.problems.insert(key.clone(), expected);
-        }
-        if spec.is_none_or(|spec| spec.input != Input::Secret) {
-            submission.values.insert(key.clone(), input);
+            problems.by_key.insert(key.clone(), expected);
         }
         changes.extend(value.map(|value| SettingChange { key, expected: original, value }));
     }
-    add_custom_setting(call, &mut submission, &mut changes);
-    if !submission.problems.is_empty() || submission.new_setting_error.is_some() {
-        return Ok(Err(submission));
+    match custom_setting_change(call) {
+        Ok(change) => changes.extend(change),
+        Err(problem) => problems.new_setting = Some(problem.to_owned()),
     }
-    apply_changes(call, changes, submission).await
+    changes
 }
 
 /// Returns the effective value of a setting that has no stored text to show, because it is unset, encrypted
@@ -105,67 +110,57 @@ fn blank_value(spec: &SettingSpec, stored: Option<Option<&str>>) -> String {
     blank.and_then(|text| spec.row.effective(text)).unwrap_or_else(|| spec.row.default.to_owned())
 }
 
-/// Returns the new value if the field changed. An empty field restores the default, except that an empty secret field
-/// keeps the stored secret.
+/// Returns the new value if the field changed. An empty field restores the default, unless empty has a meaning of its
+/// own. An empty secret field keeps the stored secret.
 fn new_value(spec: &SettingSpec, original: &str, input: &str) -> Option<Option<String>> {
     if input == value::field_value(spec, original) || (spec.input == Input::Secret && input.is_empty()) {
         return None;
     }
     // A listed setting never reads as unset, so undoing its removal would look like a concurrent change.
     let default = spec.row.is_listed.then_some(spec.row.default);
-    Some(if input.is_empty() { default } else { Some(input) }.map(str::to_owned))
+    Some(
+        if input.is_empty() && !value::stores_empty(spec.row) { default } else { Some(input) }
+            .map(str::to_owned),
+    )
 }
 
-fn add_custom_setting(call: &Call, submission: &mut Submission, changes: &mut Vec<SettingChange>) {
-    let text = |name: &str| call.params.text(name).unwrap_or_default().trim().to_owned();
-    submission.new = (text("new-key"), text("new-value"));
-    let (key, value) = submission.new.clone();
-    if key.is_empty() && value.is_empty() {
-        return;
-    }
-    let language = call.page_request.language;
-    if key.is_empty() {
-        submission.new_setting_error =
-            Some(language.say("Enter a name.", "Geben Sie einen Namen ein.").to_owned());
-    } else if call.shared.node.configuration().settings.entry(&key).is_some()
-        || catalogue::find(&key).is_some()
-    {
-        let text = language.say("This setting already exists.", "Diese Einstellung gibt es bereits.");
-        submission.new_setting_error = Some(text.to_owned());
-    } else {
-        changes.push(SettingChange { key, expected: String::new(), value: Some(value) });
+fn new_setting(call: &Call) -> (&str, &str) {
+    ["new-key", "new-value"].map(|name| call.params.text(name).unwrap_or_default().trim()).into()
+}
+
+fn custom_setting_change(call: &Call) -> Result<Option<SettingChange>, &'static str> {
+    let ((key, value), language) = (new_setting(call), call.page_request.language);
+    let settings = &call.shared.node.configuration().settings;
+    // A repeated submission finds its own value.
+    let is_taken = settings.entry(key).is_some() && settings.text(key) != Some(value);
+    match (key, value) {
+        ("", "") => Ok(None),
+        ("", _) => Err(language.say("Enter a name.", "Geben Sie einen Namen ein.")),
+        _ if is_taken || catalogue::find(key).is_some() => {
+            Err(language.say("This setting already exists.", "Diese Einstellung gibt es bereits."))
+        }
+        _ => Ok(Some(SettingChange {
+            key: key.to_owned(),
+            expected: String::new(),
+            value: Some(value.to_owned()),
+        })),
     }
 }
 
 /// Applies the changes and redirects to the page with a confirmation.
-async fn apply_changes(
-    call: &Call,
-    changes: Vec<SettingChange>,
-    mut submission: Submission,
-) -> Result<Result<Reply, Submission>, Failure> {
+async fn apply_changes(call: &Call, editor: &Editor, changes: Vec<SettingChange>) -> Result<Reply, Failure> {
     if changes.is_empty() {
-        return Ok(Ok(see_other(PAGE)));
+        return Ok(see_other(PAGE));
     }
     let steps = changes.iter().map(|change| record_change(call, change)).collect();
-    match call.run_as_action("system/setConfig", ChangeSettings { changes }).await {
-        Ok(()) => {
-            let saved = UndoRecord { at: call.shared.node.store().now().seconds(), changes: steps };
-            let signed =
-                saved.to_signed_string(call.session.as_ref().map_or("", |session| &session.claims.csrf));
-            Ok(Ok(see_other(&format!("{PAGE}?saved={}", url_encode(&signed)))))
-        }
-        Err(Failure::Refused { refusal: Refusal::InvalidParameter { name, problem }, .. })
-            if name != submission.new.0 =>
-        {
-            submission.problems.insert(name, problem);
-            Ok(Err(submission))
-        }
-        Err(Failure::Refused { refusal, .. }) if !matches!(refusal, Refusal::NotAllowed(_)) => {
-            submission.new_setting_error = Some(problem_text(&refusal));
-            Ok(Err(submission))
-        }
-        Err(other) => Err(other),
-    }
+    let records = changes.iter().map(|change| Key::Setting(stored_key(&change.key).into())).collect();
+    // Each change carries the value that it replaces, which lets a conflict name the new one.
+    let submission =
+        Submission { revision: None, ..editor.submission(ChangeSettings { changes }, records, false) };
+    call.run_as_action("system/setConfig", submission).await?;
+    let saved = UndoRecord { at: call.shared.node.store().now().seconds(), changes: steps };
+    let signed = saved.to_signed_string(call.session.as_ref().map_or("", |session| &session.claims.csrf));
+    Ok(see_other(&format!("{PAGE}?saved={}", url_encode(&signed))))
 }
 
 /// Records a change for the confirmation and for undo. Secret values are omitted.
@@ -174,20 +169,24 @@ fn record_change(call: &Call, change: &SettingChange) -> SavedChange {
     let configuration = call.shared.node.configuration();
     let is_sealed = configuration.settings.entry(key).is_some() && configuration.settings.text(key).is_none();
     let is_secret = is_sealed || catalogue::find(key).is_some_and(|spec| spec.input == Input::Secret);
+    // Where empty is a value of its own, an unset setting is recorded as its default.
+    let unset = find(key).filter(|row| value::stores_empty(row)).map_or("", |row| row.default);
+    let old_value =
+        if configuration.settings.entry(key).is_none() && old_value.is_empty() { unset } else { old_value };
     let after = value.as_deref().map(|value| stored_value(key, value).into_owned()).unwrap_or_default();
-    let is_secret =
-        is_secret || [old_value, &after].iter().any(|text| secrets(text, Syntax::Text).next().is_some());
-    SavedChange { key: key.clone(), values: (!is_secret).then(|| (old_value.clone(), after)) }
+    let is_secret = is_secret
+        || [old_value, after.as_str()].iter().any(|text| secrets(text, Syntax::Text).next().is_some());
+    SavedChange { key: key.clone(), values: (!is_secret).then(|| (old_value.to_owned(), after)) }
 }
 
-async fn undo(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
-    let Some(saved) = last_saved(call) else { return Ok(Ok(see_other(PAGE))) };
+fn undo(call: &Call) -> Vec<SettingChange> {
     let revert = |entry: SavedChange| {
         let (before, after) = entry.values?;
-        let was_set = !before.is_empty() || find(&entry.key).is_some_and(|row| row.is_listed);
+        let was_set = !before.is_empty()
+            || find(&entry.key).is_some_and(|row| row.is_listed || value::stores_empty(row));
         Some(SettingChange { key: entry.key, expected: after, value: was_set.then_some(before) })
     };
-    apply_changes(call, saved.changes.into_iter().filter_map(revert).collect(), Submission::default()).await
+    last_saved(call).into_iter().flat_map(|saved| saved.changes).filter_map(revert).collect()
 }
 
 /// Reads the last saved changes from the URL, if their signature is valid.
@@ -200,19 +199,23 @@ fn normalize_newlines(text: &str) -> String {
     text.trim().replace("\r\n", "\n")
 }
 
-async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failure> {
-    let ctx = AdminContext::open(call, Section::Settings).await?;
+async fn render_page(
+    call: &Call,
+    ctx: &AdminContext,
+    editor: &Editor,
+    problems: &Problems,
+) -> Result<Reply, Failure> {
     let language = ctx.language;
     let stored = call.run_as_action("system/getConfig", ListSettings).await?;
     let groups: Vec<(&'static Group, Vec<Row>)> = table::GROUPS
         .iter()
-        .map(|group| (group, group.settings.iter().map(|spec| row(spec, &stored, &submission)).collect()))
+        .map(|group| (group, group.settings.iter().map(|spec| row(spec, &stored, problems)).collect()))
         .collect();
     let is_listed = |key: &str| groups.iter().flat_map(|(_, rows)| rows).any(|row| row.key == key);
     let others: Vec<CustomSetting> = stored
         .iter()
         .filter(|entry| !is_listed(&entry.key))
-        .map(|entry| custom_setting(entry, &submission))
+        .map(|entry| custom_setting(entry, problems))
         .collect();
     let now = call.shared.node.configuration().time_zone.wall_time(ctx.now);
     let query = call.params.text("q").unwrap_or_default().trim();
@@ -220,28 +223,27 @@ async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failu
         query,
         groups: &groups,
         custom_settings: &others,
-        new: (&submission.new.0, &submission.new.1, submission.new_setting_error.as_deref()),
+        new_setting_error: problems.new_setting.as_deref(),
         local_time: &format!("{:02}:{:02}", now.hour, now.minute),
         may_write: ctx.has_right("system/write"),
-        csrf: &ctx.csrf,
+        editor,
     };
     if let ([only], false) = (page.matching_keys().as_slice(), call.page_request.is_fragment) {
         return Ok(see_other(&format!("{PAGE}#{}", url_encode(only))));
     }
-    let saved =
-        last_saved(call).filter(|_| submission.problems.is_empty() && submission.new_setting_error.is_none());
+    let saved = last_saved(call).filter(|_| problems.is_empty());
     let line = saved.as_ref().map(|saved| {
         let configuration = call.shared.node.configuration();
         let mut sentences = vec![saved.describe_change(language)];
         sentences.extend(saved.changes.iter().filter_map(|change| change.warning(language, &configuration)));
         let tone = if sentences.len() > 1 { Tone::Warn } else { Tone::Success };
-        (tone, sentences.join(" "), saved.render_undo(&ctx, call))
+        (tone, sentences.join(" "), saved.render_undo(ctx, call))
     });
     let notice = line.as_ref().map(|(tone, text, undo)| Notice { tone: *tone, text, undo: undo.clone() });
     Ok(ctx.page(Tab::Settings.name(language), &page.render(language), notice))
 }
 
-fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submission) -> Row {
+fn row(spec: &'static SettingSpec, listed: &[StoredSetting], problems: &Problems) -> Row {
     // If stored keys differ only in case, the server prefers the lowercase key, followed by the uppercase key.
     let rank = |entry: &&StoredSetting| {
         let prefix = entry.key.split("Challenge").next().unwrap_or_default();
@@ -260,8 +262,8 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submis
         spec,
         has_default,
         is_changed: has_secret || (has_default && before != default),
-        value: submission.values.get(&key).cloned().unwrap_or(before),
-        problem: submission.problems.get(&key).cloned(),
+        value: before,
+        problem: problems.by_key.get(&key).cloned(),
         key,
         original_value: original,
         default,
@@ -269,19 +271,12 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submis
     }
 }
 
-fn custom_setting(entry: &StoredSetting, submission: &Submission) -> CustomSetting {
-    let original = entry.value.clone().unwrap_or_default();
+fn custom_setting(entry: &StoredSetting, problems: &Problems) -> CustomSetting {
     CustomSetting {
         key: entry.key.clone(),
-        value: submission
-            .values
-            .get(&entry.key)
-            .filter(|_| entry.value.is_some())
-            .unwrap_or(&original)
-            .clone(),
+        original: entry.value.clone().unwrap_or_default(),
         is_secret: entry.value.is_none(),
-        problem: submission.problems.get(&entry.key).cloned(),
-        original,
+        problem: problems.by_key.get(&entry.key).cloned(),
     }
 }
 
@@ -298,7 +293,7 @@ mod tests {
     }
 
     fn row_for(key: &str, entries: &[(&str, &str)]) -> Row {
-        row(catalogue::find(key).unwrap(), &stored_settings(entries), &Submission::default())
+        row(catalogue::find(key).unwrap(), &stored_settings(entries), &Problems::default())
     }
 
     #[test]

@@ -92,10 +92,7 @@ impl UndoRecord {
             let Some(spec) = catalogue::find(&step.key) else {
                 return (step.key.clone(), step.values.clone());
             };
-            let description = |text: &str| {
-                let text = if text.is_empty() && !spec.row.is_listed { spec.row.default } else { text };
-                spec.display_value(language, &value::field_value(spec, text))
-            };
+            let description = |text: &str| spec.display_value(language, &value::field_value(spec, text));
             let values =
                 step.values.as_ref().map(|(before, after)| (description(before), description(after)));
             (spec.name(language).to_owned(), values)

@@ -13,6 +13,11 @@ pub(crate) fn format_value(row: &Spec, value: &str) -> String {
     }
 }
 
+/// Returns true if an empty value means something other than the default, so that it has to be stored.
+pub(crate) fn stores_empty(row: &Spec) -> bool {
+    row.parse("").is_some_and(|meaning| meaning != row.default)
+}
+
 /// Returns what a field shows for a stored value. An invalid value is shown as it is.
 pub(crate) fn field_value(spec: &SettingSpec, stored: &str) -> String {
     let Some(value) = spec.row.parse(stored) else { return stored.trim().to_owned() };

@@ -4,10 +4,12 @@ use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::doctor::settings::{public_url_path, unreadable};
+use tessera_core::decision::Refusal;
 use tessera_core::settings::{ValueType, find, has_path, nearest_key, needs_plaintext};
 use tessera_core::time::time_zone::Zone;
 
 use super::catalogue::{self, Group, Input, SettingSpec};
+use crate::admin::forms::{Control, Editor, Field};
 use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
 use crate::components::{Form, Note, Tone, hidden_input};
@@ -88,22 +90,19 @@ pub(crate) struct CustomSetting {
     pub(crate) key: String,
     /// The stored value; empty for secrets.
     pub(crate) original: String,
-    pub(crate) value: String,
     pub(crate) is_secret: bool,
     pub(crate) problem: Option<String>,
 }
 
-#[derive(Clone, Debug)]
 pub(crate) struct SettingsPage<'a> {
     pub(crate) query: &'a str,
     pub(crate) groups: &'a [(&'static Group, Vec<Row>)],
     pub(crate) custom_settings: &'a [CustomSetting],
-    /// Key, value and validation error of the setting being added.
-    pub(crate) new: (&'a str, &'a str, Option<&'a str>),
+    pub(crate) new_setting_error: Option<&'a str>,
     /// The current time in the configured zone, as `HH:MM`.
     pub(crate) local_time: &'a str,
     pub(crate) may_write: bool,
-    pub(crate) csrf: &'a str,
+    pub(crate) editor: &'a Editor,
 }
 
 /// Returns the form field name for `key`. The prefix prevents clashes with other fields.
@@ -123,7 +122,7 @@ impl SettingsPage<'_> {
                 div #found { (self.search_results(language)) }
                 (self.error_summary(language))
                 div.with-contents {
-                    (Form { action: Tab::Settings.url(), csrf: self.csrf }.wrap("", &self.fields(language)))
+                    (self.editor.form(Tab::Settings.url(), "", &self.fields(language)))
                     (self.table_of_contents(language))
                 }
                 p.small {
@@ -149,14 +148,14 @@ impl SettingsPage<'_> {
 
     fn error_summary(&self, language: Language) -> Html {
         let problems = self.problems();
-        if problems.is_empty() && self.new.2.is_none() {
+        if problems.is_empty() && self.new_setting_error.is_none() {
             return html! {};
         }
         let links = html! {
             @for key in &problems {
                 a href={ "#" (url_encode(key)) } { (catalogue::find(key).map_or(*key, |spec| spec.name(language))) }
             }
-            @if self.new.2.is_some() { a href="#new" { (language.say("New setting", "Neue Einstellung")) } }
+            @if self.new_setting_error.is_some() { a href="#new" { (language.say("New setting", "Neue Einstellung")) } }
         };
         let note = Note {
             tone: Tone::Error,
@@ -225,7 +224,7 @@ impl SettingsPage<'_> {
                         @if group.id == "time" {
                             p.soft { (say!(language, "The current time in this zone is {0}.", "Aktuelle Uhrzeit in dieser Zone: {0}.", self.local_time)) }
                         }
-                        @for row in rows { (row.render(language)) }
+                        @for row in rows { (row.render(self.editor)) }
                     }
                 }
                 (self.custom_section(language))
@@ -234,8 +233,8 @@ impl SettingsPage<'_> {
                 div.save {
                     button.button.main name="action" value="save" { (language.say("Save", "Speichern")) }
                     span.soft.small {
-                        (language.say("Only changed fields are saved. Clear a field to restore its default.",
-                            "Nur geänderte Felder werden gespeichert. Ein leeres Feld stellt den Standard wieder her."))
+                        (language.say("Only changed fields are saved. An empty field means the default, unless its description says otherwise.",
+                            "Nur geänderte Felder werden gespeichert. Ein leeres Feld bedeutet den Standard, sofern nicht anders beschrieben."))
                     }
                 }
             }
@@ -243,7 +242,7 @@ impl SettingsPage<'_> {
     }
 
     fn custom_section(&self, language: Language) -> Html {
-        let (key, value, problem) = self.new;
+        let input = |name, problem| self.editor.input(&Field::new(name, "", Control::Text), problem);
         html! {
             section #others {
                 h2 { (language.say("Other settings", "Weitere")) }
@@ -251,17 +250,17 @@ impl SettingsPage<'_> {
                     (language.say("Rarely used settings and custom keys, such as those set by your scripts.",
                         "Selten genutzte und eigene Einstellungen, etwa aus Ihren Skripten."))
                 }
-                @for setting in self.custom_settings { (setting.render(language)) }
+                @for setting in self.custom_settings { (setting.render(self.editor)) }
                 @if self.may_write {
                     div.setting #new {
                         div {
                             label for="new-key" { (language.say("New setting name", "Name der neuen Einstellung")) }
-                            input.input.code #new-key name="new-key" value=(key) autocomplete="off" autocapitalize="none" spellcheck="false";
-                            @if let Some(problem) = problem { p.problem { (problem) } }
+                            (input("new-key", self.new_setting_error))
+                            @if let Some(problem) = self.new_setting_error { p.problem #new-key-problem { (problem) } }
                         }
                         div {
                             label for="new-value" { (language.say("Value", "Wert")) }
-                            input.input #new-value name="new-value" value=(value) autocomplete="off";
+                            (input("new-value", None))
                         }
                     }
                 }
@@ -296,14 +295,27 @@ fn stored_value_warning(language: Language, key: &str, stored: Option<&str>) -> 
     html! { @if let Some(warning) = warning { p.problem { (warning) } } }
 }
 
-fn removal_checkbox(language: Language, key: &str) -> Html {
-    html! {
-        label.tick { input type="checkbox" name={ "drop:" (key) } value="1"; span { (language.say("Remove", "Entfernen")) } }
-    }
+fn removal_checkbox(editor: &Editor, key: &str) -> Html {
+    editor.input(
+        &Field::new(&format!("drop:{key}"), editor.language.say("Remove", "Entfernen"), Control::Checkbox),
+        None,
+    )
+}
+
+/// Keeps the value that the form first showed, so that a refused form does not later undo others' changes. After a
+/// conflict, the administrator has been told the new value, and may overwrite it.
+fn original_input(editor: &Editor, key: &str, stored: &str) -> Html {
+    let shows_input = editor.refusal.as_ref().and_then(Refusal::parameter) != Some(key);
+    editor.input(&Field { shows_input, ..Field::hidden(&format!("was:{key}"), stored) }, None)
+}
+
+const fn secret_placeholder(language: Language, is_stored: bool) -> &'static str {
+    if is_stored { language.say("stored; type to replace", "gespeichert; zum Ändern eingeben") } else { "" }
 }
 
 impl Row {
-    fn render(&self, language: Language) -> Html {
+    fn render(&self, editor: &Editor) -> Html {
+        let language = editor.language;
         let (spec, name) = (self.spec, field_name(&self.key));
         let help = spec.help(language);
         let default = spec.display_value(language, &self.default);
@@ -316,9 +328,13 @@ impl Row {
                     @if let Some(problem) = &self.problem { p.problem id={ (name) "-problem" } { (problem) } }
                 }
                 div {
-                    (self.input(language, &name))
+                    (editor.input(&self.field(language, &name), self.problem.as_deref()))
+                    @if spec.input == Input::Zone {
+                        // Omit the `Etc/GMT+1` style of name, whose sign is the opposite of what people expect.
+                        datalist #zones { @for name in Zone::iana_names().filter(|name| !name.starts_with("Etc/")) { option value=(name) {} } }
+                    }
                     @if self.has_secret {
-                        (removal_checkbox(language, &self.key))
+                        (removal_checkbox(editor, &self.key))
                     } @else if spec.input != Input::Secret && self.has_default {
                         span.soft.small {
                             @if self.is_changed { b { (language.say("Changed.", "Geändert.")) } " " }
@@ -326,91 +342,57 @@ impl Row {
                         }
                     }
                 }
-                (hidden_input(&format!("was:{}", self.key), &self.original_value))
+                (original_input(editor, &self.key, &self.original_value))
             }
         }
     }
 
-    fn input(&self, language: Language, name: &str) -> Html {
-        let description_ids = self.described_by(language, name);
-        let invalid = self.problem.as_ref().map(|_| "true");
-        let line = |kind: &str, mode: Option<&str>, hint: Option<&str>| {
-            html! {
-                input.input type=(kind) id=(name) name=(name) value=(self.value) inputmode=[mode] placeholder=[hint]
-                    list=[(self.spec.input == Input::Zone).then_some("zones")]
-                    autocomplete=(if kind == "password" { "new-password" } else { "off" }) spellcheck="false"
-                    aria-describedby=[description_ids.as_deref()] aria-invalid=[invalid];
-            }
-        };
-        let options = self.spec.options();
-        match self.spec.input {
+    fn field<'a>(&self, language: Language, name: &'a str) -> Field<'a> {
+        let options = self
+            .spec
+            .options()
+            .iter()
+            .map(|(value, [english, german])| (*value, language.say(english, german)));
+        let control = match self.spec.input {
             // A checkbox could not show an invalid value.
-            Input::Switch if matches!(self.value.as_str(), "True" | "False") => html! {
-                label.tick {
-                    input type="checkbox" id=(name) name=(name) value="True" checked[self.value == "True"] aria-describedby=[description_ids.as_deref()];
-                    span { (language.say("On", "An")) }
-                }
-            },
-            Input::Switch | Input::Choice(_) => html! {
-                select.input id=(name) name=(name) aria-describedby=[description_ids.as_deref()] {
-                    @for (value, [english, german]) in options {
-                        option value=(value) selected[*value == self.value] { (language.say(english, german)) }
-                    }
-                    @if options.iter().all(|(value, _)| *value != self.value) { option selected { (self.value) } }
-                }
-            },
-            Input::Text if matches!(self.spec.row.value_type, ValueType::Number(0.., _)) => {
-                line("text", Some("numeric"), None)
-            }
-            Input::Text | Input::Networks => line("text", None, None),
-            Input::Zone => html! {
-                (line("text", None, None))
-                // Omit the `Etc/GMT+1` style of name, whose sign is the opposite of what people expect.
-                datalist #zones { @for name in Zone::iana_names().filter(|name| !name.starts_with("Etc/")) { option value=(name) {} } }
-            },
-            Input::Secret if self.has_secret => line(
-                "password",
-                None,
-                Some(language.say("stored; type to replace", "gespeichert; zum Ändern eingeben")),
-            ),
-            Input::Secret => line("password", None, None),
-            Input::Lines => {
-                html! { textarea.input.code id=(name) name=(name) rows="3" spellcheck="false" { "\n" (self.value) } }
-            }
+            Input::Switch if matches!(self.value.as_str(), "True" | "False") => Control::Checkbox,
+            Input::Switch | Input::Choice(_) => Control::Choice(options.collect()),
+            Input::Text if matches!(self.spec.row.value_type, ValueType::Number(0.., _)) => Control::Number,
+            Input::Text | Input::Networks | Input::Zone => Control::Text,
+            Input::Secret => Control::Secret,
+            Input::Lines => Control::Lines,
+        };
+        Field {
+            placeholder: secret_placeholder(language, self.has_secret),
+            suggestions: if self.spec.input == Input::Zone { "zones" } else { "" },
+            ..Field::new(name, language.say("On", "An"), control)
+                .value(&self.value)
+                .help(self.spec.help(language))
         }
-    }
-
-    fn described_by(&self, language: Language, name: &str) -> Option<String> {
-        let help = (!self.spec.help(language).is_empty()).then(|| format!("{name}-help"));
-        let problem = self.problem.as_ref().map(|_| format!("{name}-problem"));
-        let all: Vec<String> = help.into_iter().chain(problem).collect();
-        (!all.is_empty()).then(|| all.join(" "))
     }
 }
 
 impl CustomSetting {
-    fn render(&self, language: Language) -> Html {
-        let name = field_name(&self.key);
-        let hint = self
-            .is_secret
-            .then(|| language.say("stored; type to replace", "gespeichert; zum Ändern eingeben"));
+    fn render(&self, editor: &Editor) -> Html {
+        let (language, name) = (editor.language, field_name(&self.key));
+        let control = match (self.is_secret, self.original.contains('\n')) {
+            (true, _) => Control::Secret,
+            (false, true) => Control::Lines,
+            (false, false) => Control::Text,
+        };
+        let field = Field {
+            placeholder: secret_placeholder(language, self.is_secret),
+            ..Field::new(&name, "", control).value(&self.original)
+        };
         html! {
             div.setting id=(self.key) {
                 div {
                     label.code for=(name) { (self.key) }
                     (stored_value_warning(language, &self.key, (!self.is_secret).then_some(&self.original)))
-                    @if let Some(problem) = &self.problem { p.problem { (problem) } }
+                    @if let Some(problem) = &self.problem { p.problem id={ (name) "-problem" } { (problem) } }
                 }
-                div {
-                    @if self.value.contains('\n') {
-                        textarea.input.code id=(name) name=(name) rows="3" spellcheck="false" { "\n" (self.value) }
-                    } @else {
-                        input.input type=(if self.is_secret { "password" } else { "text" }) id=(name) name=(name) value=(self.value)
-                            placeholder=[hint] autocomplete=(if self.is_secret { "new-password" } else { "off" }) spellcheck="false";
-                    }
-                    (removal_checkbox(language, &self.key))
-                }
-                (hidden_input(&format!("was:{}", self.key), &self.original))
+                div { (editor.input(&field, self.problem.as_deref())) (removal_checkbox(editor, &self.key)) }
+                (original_input(editor, &self.key, &self.original))
             }
         }
     }

@@ -17,10 +17,15 @@ use tessera_core::decision::Refusal;
 use super::view::DetailPage;
 use crate::admin::applications::confirmation::Confirmation;
 use crate::admin::applications::connection::Connection;
-use crate::admin::applications::{LIST_URL, WRITE, editor, radius_client, test_login, url};
+use crate::admin::applications::editor::table::Table;
+use crate::admin::applications::{
+    LIST_URL, WRITE, editor, radius_client, records, task_page, test_login, url,
+};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::admin::forms::{Editor, page_with_confirmation};
 use crate::admin::user_list::handler::LISTING_TIMEOUT;
+use crate::components::group_picker::GroupPicker;
 use crate::components::loaded::{load, loading_timeout};
 use crate::layout::Section;
 
@@ -33,26 +38,22 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         call.extend_timeout(LISTING_TIMEOUT);
     }
     let name = call.path_param("name").to_owned();
+    let form = Editor::open(&call);
     let mut list = call.run(ListApplications { name: Some(name.clone()) }).await?;
     let entry = list.pop().ok_or_else(|| Refusal::NotFound(format!("application {name} not found")))?;
     match task.as_deref() {
         None => Ok(show(&call, &ctx, &entry).await),
-        Some("edit") => Box::pin(editor::handler::page(&mut call, &ctx, Some(&entry))).await,
+        Some("edit") => Box::pin(editor::handler::page(&mut call, &ctx, form, Some(&entry))).await,
         Some("try") => Box::pin(test_login::page(&mut call, &ctx, &entry.application)).await,
         Some(task @ ("enable" | "disable")) => set_enabled(&call, &ctx, &name, task == "enable").await,
         Some("remove") => remove(&call, &ctx, &entry).await,
         Some("client") => {
             let stored = (&*entry.application, selected_client(&call, &entry)?);
-            Box::pin(radius_client::page(&mut call, &ctx, Some(stored))).await
+            Box::pin(radius_client::page(&mut call, &ctx, form, Some(stored))).await
         }
         Some("remove-client") => remove_client(&call, &ctx, &entry).await,
         Some("revoke") => revoke_key(&call, &ctx, &name).await,
-        Some("add-key") if call.params.has("action") => {
-            let added =
-                call.run_as_action("system/setApplicationKey", AddApplicationKey { name, key: None }).await?;
-            let key = added.key.ok_or(Refusal::MissingParameter("secret"))?;
-            Ok(Connection { call: &call, ctx: &ctx, entry: &entry }.secret_page(&key))
-        }
+        Some("add-key") if form.action() == "add-key" => Box::pin(add_key(&call, &ctx, form, &entry)).await,
         Some(_) => Err(invalid_param("action", "unknown action").into()),
     }
 }
@@ -64,7 +65,36 @@ async fn show(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Repl
         load(timeout, Box::pin(recent_logins(call, name))),
     );
     let page = DetailPage { call, ctx, entry, statuses, logins };
-    ctx.page_with_flash(call, name.as_str(), &page.render(ctx.language))
+    let (language, configuration) = (ctx.language, &call.shared.node.configuration());
+    let table = Table {
+        language,
+        configuration,
+        stored: Some(entry),
+        adopted_client: None,
+        picker: GroupPicker(None),
+    };
+    page_with_confirmation(call, ctx, (name.as_str(), &page.render(language)), name.as_str(), &table.groups())
+}
+
+async fn add_key(
+    call: &Call,
+    ctx: &AdminContext,
+    mut editor: Editor,
+    entry: &ApplicationEntry,
+) -> Result<Reply, Failure> {
+    let name = entry.application.name.as_str();
+    let request = AddApplicationKey { name: name.to_owned(), key: None };
+    let mut submission = editor.submission(request, records(entry), false);
+    submission.generated_secret = |added| added.key.clone();
+    match call.run_as_action("system/setApplicationKey", submission).await {
+        Ok(added) => {
+            let key = added.secret.ok_or(Refusal::MissingParameter("secret"))?;
+            return Ok(Connection { call, ctx, entry }.secret_page(&key));
+        }
+        Err(failure) => editor.refuse(failure)?,
+    }
+    let title = ctx.language.say("No key was added", "Kein Schlüssel hinzugefügt");
+    Ok(task_page(ctx, name, &editor.alert(title, &[], &url(name))))
 }
 
 async fn set_enabled(call: &Call, ctx: &AdminContext, name: &str, enabled: bool) -> Result<Reply, Failure> {

@@ -7,19 +7,20 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::applications::read;
 use tessera_api_ops::impact::preview;
+use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::applications::{
-    ApplicationEntry, ApplicationWarning, CheckApplications, OidcChange, SetApplication,
+    ApplicationEntry, ApplicationWarning, CheckApplications, ListApplications, OidcChange, SetApplication,
 };
-use tessera_core::record::ApplicationKind;
-use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_core::decision::Refusal;
+use tessera_core::record::{ApplicationKind, Key, OidcOptionsV1};
 
-use super::draft::Draft;
-use super::view::{Editor, Feedback};
+use super::table::Table;
+use super::view::EditorPage;
 use crate::admin::applications::connection::Connection;
-use crate::admin::applications::{task_page, url};
+use crate::admin::applications::{records, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::resolvers::handler::extract_refusal;
+use crate::admin::forms::Editor;
 use crate::components::group_picker::GroupPicker;
 use crate::components::impact::is_unreviewed;
 use crate::components::loaded::{load, loading_timeout};
@@ -27,38 +28,31 @@ use crate::components::loaded::{load, loading_timeout};
 pub(crate) async fn page(
     call: &mut Call,
     ctx: &AdminContext,
+    mut editor: Editor,
     stored: Option<&ApplicationEntry>,
 ) -> Result<Reply, Failure> {
-    let configuration = call.shared.node.configuration();
-    let draft = match stored {
-        _ if call.params.has("action") => Draft::from_form(&call.params),
-        Some(entry) => Draft::from_stored(entry),
-        None => Draft::new(&configuration, call.params.non_empty("radius_clients")),
+    let mut previewed = None;
+    if matches!(editor.action(), "preview" | "save") {
+        match Box::pin(submit(call, ctx, &editor, stored)).await {
+            Ok(ControlFlow::Break(reply)) => return Ok(reply),
+            Ok(ControlFlow::Continue(found)) => previewed = Some(found),
+            Err(failure) => editor.refuse(failure)?,
+        }
+    }
+    let (impact, warnings) = match (previewed, stored) {
+        (Some((impact, warnings)), _) => (Some(impact), warnings),
+        (None, Some(entry)) => (None, renames(call, entry).await),
+        (None, None) => (None, Vec::new()),
     };
-    let feedback = match Box::pin(submit(call, ctx, stored.is_none())).await {
-        Ok(ControlFlow::Break(reply)) => return Ok(reply),
-        Ok(ControlFlow::Continue(feedback)) => feedback,
-        Err(failure) => Feedback::Refused(extract_refusal(failure)?),
-    };
-    let renames = match stored {
-        Some(entry) if !matches!(feedback, Feedback::Preview(..)) => renames(call, entry).await,
-        _ => Vec::new(),
-    };
-    let editor = Editor {
-        renames,
-        draft,
-        feedback,
+    let table = Table {
         picker: GroupPicker::load(call, "").await,
-        realms: configuration
-            .realms
-            .keys()
-            .map(|realm| realm.as_str())
-            .filter(|realm| *realm != ADMIN_REALM)
-            .collect(),
         language: ctx.language,
-        csrf: &ctx.csrf,
+        configuration: &call.shared.node.configuration(),
+        stored,
+        adopted_client: call.params.non_empty("radius_clients").filter(|_| stored.is_none()),
     };
-    Ok(task_page(ctx, &editor.title(), &editor.render()))
+    let page = EditorPage { editor: &editor, table, impact, warnings };
+    Ok(task_page(ctx, &page.title(), &page.render()))
 }
 
 /// The form holds the stored names, so that saving it unchanged keeps the groups. These warnings give the new names.
@@ -74,13 +68,10 @@ async fn renames(call: &Call, entry: &ApplicationEntry) -> Vec<ApplicationWarnin
 async fn submit(
     call: &mut Call,
     ctx: &AdminContext,
-    is_new: bool,
-) -> Result<ControlFlow<Reply, Feedback>, Failure> {
-    let is_preview = match call.params.text("action") {
-        Some("preview") => true,
-        Some("save") => false,
-        _ => return Ok(ControlFlow::Continue(Feedback::None)),
-    };
+    editor: &Editor,
+    stored: Option<&ApplicationEntry>,
+) -> Result<ControlFlow<Reply, (Impact, Vec<ApplicationWarning>)>, Failure> {
+    let is_new = stored.is_none();
     let mut request = SetApplication { is_new: Some(is_new), ..read(&mut call.params)? };
     // The form hides this field, and an address left in it would take the place of the key.
     if is_new && request.kind == Some(ApplicationKind::Pam) {
@@ -89,20 +80,35 @@ async fn submit(
     // The form also sends the fields that it hides for the chosen type.
     if request.kind == Some(ApplicationKind::Oidc) {
         (request.addresses, request.first_factor) = (None, None);
+        // The API takes an empty number for an absent one.
+        request.oidc.token_seconds.get_or_insert(OidcOptionsV1::default().token_lifetime().into());
     } else {
         (request.oidc, request.claimed_groups) = (OidcChange::default(), None);
     }
     if request.kind == Some(ApplicationKind::Linotp) {
         (request.realm, request.groups, request.first_factor) = (None, None, None);
     }
-    let (previewed, impact) = preview(call, request.clone()).await?;
-    if is_preview || is_unreviewed(&impact, &call.params) {
-        return Ok(ControlFlow::Continue(Feedback::Preview(impact, previewed.warnings)));
+    let name = request.name.trim().to_owned();
+    let records = stored.map_or_else(
+        || vec![Key::Application(name.as_str().into()), Key::RadiusClient(name.as_str().into())],
+        records,
+    );
+    let mut submission = editor.submission(request, records, is_new);
+    submission.generated_secret = |saved| saved.secret.clone();
+    let (previewed, impact) = preview(call, submission.clone()).await?;
+    if let Some(previewed) = previewed.reply
+        && (editor.action() == "preview" || is_unreviewed(&impact, &call.params))
+    {
+        return Ok(ControlFlow::Continue((impact, previewed.warnings)));
     }
-    let saved = call.run_as_action("system/setApplication", request).await?;
-    let name = saved.entry.application.name.as_str();
-    Ok(ControlFlow::Break(match &saved.secret {
-        Some(secret) => Connection { call, ctx, entry: &saved.entry }.secret_page(secret),
-        None => Flash { action: "save", subject: name, count: 1 }.redirect_to(call, &url(name)),
-    }))
+    let saved = call.run_as_action("system/setApplication", submission).await?;
+    let Some(secret) = saved.secret else {
+        return Ok(ControlFlow::Break(Flash::new("save", &name).redirect_to(call, &url(&name))));
+    };
+    let entry = match saved.reply {
+        Some(saved) => Some(saved.entry),
+        None => call.run(ListApplications { name: Some(name.clone()) }).await?.pop(),
+    };
+    let entry = entry.ok_or_else(|| Refusal::NotFound(format!("application {name} not found")))?;
+    Ok(ControlFlow::Break(Connection { call, ctx, entry: &entry }.secret_page(&secret)))
 }

@@ -10,6 +10,7 @@ use tessera_core::decide::system::applications::{CheckApplications, ListApplicat
 use super::view::ListPage;
 use crate::admin::applications::{WRITE, editor, radius_client};
 use crate::admin::context::AdminContext;
+use crate::admin::forms::Editor;
 use crate::admin::user_list::handler::LISTING_TIMEOUT;
 use crate::components::loaded::{load, loading_timeout};
 use crate::layout::Section;
@@ -20,9 +21,10 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     if let Some(task) = call.params.get_owned("ask") {
         ctx.require_permission(WRITE)?;
         call.extend_timeout(LISTING_TIMEOUT);
+        let form = Editor::open(&call);
         return match task.as_str() {
-            "create" => Box::pin(editor::handler::page(&mut call, &ctx, None)).await,
-            "client" => Box::pin(radius_client::page(&mut call, &ctx, None)).await,
+            "create" => Box::pin(editor::handler::page(&mut call, &ctx, form, None)).await,
+            "client" => Box::pin(radius_client::page(&mut call, &ctx, form, None)).await,
             _ => Err(invalid_param("ask", "expected create or client").into()),
         };
     }

@@ -9,7 +9,9 @@ use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
 use tessera_core::configuration::fields::{Role, by_role};
+use tessera_core::decide::impact::DraftChange;
 use tessera_core::decide::system::strict::Checked;
+use tessera_core::decide::system::submission::REVISION;
 use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, MigrateResolver, MigrationSummary, ResolverView, SetResolver, TestResolver,
     TestResolverDraft,
@@ -17,11 +19,13 @@ use tessera_core::decide::users::resolver::{
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::ResolverTest;
+use tessera_core::record::Key;
 use tessera_core::user::UserEntry;
 
 use super::view::ResolverForm;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::admin::forms::Editor;
 use crate::admin::resolvers::detail::{self, Dialog, ResolverPage};
 use crate::admin::resolvers::fields::FieldValues;
 use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm_reply};
@@ -79,7 +83,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         has_password: false,
         address,
     };
-    match content.handle_form(&call, &ctx).await? {
+    match content.handle_form(&call, &ctx, Editor::open(&call)).await? {
         FormOutcome::Done(reply) => Ok(reply),
         FormOutcome::Form(form) => {
             Ok(ctx.page(title, &detail::new_resolver_page(ctx.language, kind, &form), None))
@@ -91,6 +95,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let name = call.path_param("name").to_owned();
     let ctx = AdminContext::open(&call, Section::Resolvers).await?;
+    let editor = Editor::open(&call);
     let outcome = match call.params.text("action") {
         Some("remove") => remove(&call, &name).await,
         Some("move") => migrate(&call, &name).await,
@@ -124,7 +129,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         | ResolverType::Scim
         | ResolverType::Database
         | ResolverType::File => {
-            match EditPage::from_view(view, kind, !realms.is_empty(), &ctx).handle_form(&call, &ctx).await? {
+            let page = EditPage::from_view(view, kind, !realms.is_empty(), &ctx);
+            match page.handle_form(&call, &ctx, editor).await? {
                 FormOutcome::Done(reply) => return Ok(reply),
                 FormOutcome::Form(form) => Some(form),
             }
@@ -222,36 +228,40 @@ impl EditPage {
         }
     }
 
-    async fn handle_form(&self, call: &Call, ctx: &AdminContext) -> Result<FormOutcome, Failure> {
+    async fn handle_form(
+        &self,
+        call: &Call,
+        ctx: &AdminContext,
+        mut editor: Editor,
+    ) -> Result<FormOutcome, Failure> {
         let stored = self.current_name.as_deref();
         let mut placement =
             realm_assignment::name_and_realm_fields(call, self.kind, stored, self.has_realm).await?;
         let test_result = match call.params.text("action") {
             Some("try") => Some(self.test(call).await?),
-            Some("save") => match self.save(call, ctx).await {
+            Some("save") => match Box::pin(self.save(call, ctx, &editor)).await {
                 Ok(reply) => return Ok(FormOutcome::Done(reply)),
                 Err(failure) => {
                     let refusal = extract_refusal(failure)?;
+                    editor.refusal =
+                        Some(refusal.clone()).filter(|refusal| refusal.parameter() == Some(REVISION));
                     placement.problem =
                         realm_assignment::is_name_or_realm_error(&refusal).then(|| refusal.to_string());
-                    placement.problem.is_none().then(|| TestResult::from(&refusal))
+                    (placement.problem.is_none() && !editor.is_stale()).then(|| TestResult::from(&refusal))
                 }
             },
             _ => None,
         };
-        let password = by_role(fields::fields_of(self.kind), Role::Password)
-            .and_then(|field| call.params.non_empty(field.key));
         let form = ResolverForm {
             kind: self.kind,
             address: &self.address,
-            values: &fields::merge_form_input(self.values.clone(), &call.params),
+            values: &self.values,
             has_password: self.has_password,
-            needs_password: !call.page_request.is_fragment && password.is_some(),
             is_stored: stored.is_some(),
             is_read_only: self.is_read_only,
             test_result: test_result.as_ref(),
             name_and_realm: &placement,
-            csrf: &ctx.csrf,
+            editor: &editor,
         };
         Ok(FormOutcome::Form(form.render(ctx.language)))
     }
@@ -284,11 +294,21 @@ impl EditPage {
         })
     }
 
-    async fn save(&self, call: &Call, ctx: &AdminContext) -> Result<Reply, Failure> {
-        let realm = realm_assignment::selected_realm(call).await?;
+    async fn save(&self, call: &Call, ctx: &AdminContext, editor: &Editor) -> Result<Reply, Failure> {
         let definition = self.definition(&call.params)?;
         let name = definition.name.clone().unwrap_or_default();
-        call.run_as_action("system/setResolver", definition).await?;
+        let record = Key::Resolver(self.current_name.as_deref().unwrap_or(&name).into());
+        let submission = editor.submission(definition, vec![record], self.current_name.is_none());
+        let realm = match realm_assignment::selected_realm(call).await {
+            Ok(realm) => realm,
+            // A repeated submission finds the name of its new realm taken.
+            Err(failure) => match call.run_as_action("config/preview", DraftChange(submission.clone())).await
+            {
+                Ok((previewed, _)) if previewed.reply.is_none() => None,
+                Ok(_) | Err(_) => return Err(failure),
+            },
+        };
+        call.run_as_action("system/setResolver", submission).await?;
         if let Some(realm) = realm
             && let Err(problem) = realm_assignment::add_to_realm(call, &realm, &name).await
         {

@@ -2,29 +2,25 @@
 
 use maud::{Html, html};
 use tessera_api_http::language::Language;
-use tessera_core::configuration::fields::{Field, FieldType, Presence, Role};
+use tessera_core::configuration::fields::{self, FieldType, Presence, Role};
 
 use crate::admin::field_translations;
+use crate::admin::forms::{Control, Editor, Field, Group};
 use crate::admin::resolvers::fields::{FieldValues, fields_of};
 use crate::admin::resolvers::test_result::{NameAndRealm, TestResult};
 use crate::admin::resolvers::view::ResolverType;
-use crate::components::form::dropdown;
-use crate::components::{Form, field};
 
-#[derive(Clone, Debug)]
 pub(crate) struct ResolverForm<'a> {
     pub(crate) kind: ResolverType,
     pub(crate) address: &'a str,
-    /// Never contains secrets.
+    /// The stored or preset values, without secrets.
     pub(crate) values: &'a FieldValues,
     pub(crate) has_password: bool,
-    /// Whether a submitted password must be re-entered, since it is never echoed.
-    pub(crate) needs_password: bool,
     pub(crate) is_stored: bool,
     pub(crate) is_read_only: bool,
     pub(crate) test_result: Option<&'a TestResult>,
     pub(crate) name_and_realm: &'a NameAndRealm,
-    pub(crate) csrf: &'a str,
+    pub(crate) editor: &'a Editor,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -37,7 +33,7 @@ enum FieldGroup {
 
 impl FieldGroup {
     /// Returns `None` for a field that only the API can set, such as the contents of a passwd file.
-    fn for_field(spec: &Field) -> Option<Self> {
+    fn for_field(spec: &fields::Field) -> Option<Self> {
         match spec.role {
             Some(Role::Account | Role::Password) => Some(Self::Account),
             Some(Role::StartTls | Role::CaCertificate) => Some(Self::Encryption),
@@ -53,7 +49,7 @@ impl ResolverForm<'_> {
     pub(crate) fn render(&self, language: Language) -> Html {
         let group = |group| {
             let specs = fields_of(self.kind).iter().filter(|spec| FieldGroup::for_field(spec) == Some(group));
-            html! { @for spec in specs { (self.field(language, spec)) } }
+            Group::new(specs.map(|spec| self.field(language, spec)))
         };
         let advanced = if self.kind == ResolverType::Database {
             language.say("Columns and limits", "Spalten und Limits")
@@ -63,28 +59,25 @@ impl ResolverForm<'_> {
             language.say("Filters and attributes", "Filter und Attribute")
         };
         let has_ca = self.values.get("CACERTIFICATE").is_some_and(|pem| !pem.is_empty());
-        let fields = html! {
-            @if self.kind == ResolverType::File { (group(FieldGroup::Connection)) } @else {
-                fieldset.step {
-                    legend { (language.say("Connection", "Verbindung")) }
-                    (group(FieldGroup::Connection))
-                }
-                fieldset.step.remote {
-                    legend { (language.say("Service account", "Dienstkonto")) }
-                    div.pair { (group(FieldGroup::Account)) }
-                }
-                details.remote open[has_ca] {
-                    summary { (language.say("Encryption", "Verschlüsselung")) }
-                    (group(FieldGroup::Encryption))
-                }
-                details { summary { (advanced) } (group(FieldGroup::Advanced)) }
-            }
+        let table = match self.kind == ResolverType::File {
+            true => vec![group(FieldGroup::Connection)],
+            false => vec![
+                group(FieldGroup::Connection).titled(language.say("Connection", "Verbindung")),
+                group(FieldGroup::Account)
+                    .class("pair remote")
+                    .titled(language.say("Service account", "Dienstkonto")),
+                group(FieldGroup::Encryption)
+                    .class("question remote")
+                    .collapsible(language.say("Encryption", "Verschlüsselung"), has_ca),
+                group(FieldGroup::Advanced).collapsible(advanced, false),
+            ],
         };
         let content = html! {
-            fieldset.question disabled[self.is_read_only] { (fields) }
+            (self.editor.not_saved(&table, self.address))
+            fieldset.question disabled[self.is_read_only] { (self.editor.fields(&table)) }
             (self.footer(language))
         };
-        Form { action: self.address, csrf: self.csrf }.wrap("question store", &content)
+        self.editor.form(self.address, "question store", &content)
     }
 
     /// Renders the test result and buttons. The script replaces only this part, so a typed password is not lost.
@@ -106,9 +99,6 @@ impl ResolverForm<'_> {
             div.end #end tabindex="-1" {
                 @if let Some(result) = self.test_result { (result.render(language)) }
                 @if may_save { (self.name_and_realm.fields(language)) }
-                @if may_save && self.needs_password {
-                    p.problem { (language.say("Enter the password above again. It is never sent back to the browser.", "Geben Sie oben das Passwort noch einmal ein: Es wird nie an den Browser zurückgesendet.")) }
-                }
                 div.buttons {
                     @if test_passed && may_save { button.button.main name="action" value="save" { (save) } }
                     button.button.main[!test_passed] name="action" value="try" data-end="end" { (test_label) }
@@ -121,30 +111,11 @@ impl ResolverForm<'_> {
         }
     }
 
-    fn field(&self, language: Language, spec: &Field) -> Html {
-        let name = spec.key;
-        let value = self.values.get(name).map_or(spec.default_value(), String::as_str);
-        let input = match spec.value_type {
-            FieldType::Text | FieldType::Number => {
-                // Browsers cannot show a validation error for a required field inside a collapsed section.
-                let is_required =
-                    (spec.presence == Presence::Required && !spec.is_advanced) || name == "Table";
-                html! { input.input name=(name) id=(name) value=(value) autocapitalize="none" spellcheck="false" required[is_required]; }
-            }
-            FieldType::Multiline | FieldType::Mapping | FieldType::Json => html! {
-                textarea.input.code name=(name) id=(name) rows=(value.lines().count().clamp(3, 8)) spellcheck="false" { (value) }
-            },
-            FieldType::Secret => {
-                let is_password = spec.role == Some(Role::Password);
-                let stored =
-                    if is_password && self.has_password { language.say("stored", "gespeichert") } else { "" };
-                html! { input.input type="password" name=(name) id=(name) placeholder=(stored) autocomplete="new-password" autofocus[is_password && self.needs_password]; }
-            }
-            FieldType::Switch if spec.default_value() == "False" => {
-                choice_dropdown(language, name, &["False", "True"], value)
-            }
-            FieldType::Switch => choice_dropdown(language, name, &["True", "False"], value),
-            FieldType::Choice(choices) => choice_dropdown(language, name, choices, value),
+    fn field(&self, language: Language, spec: &fields::Field) -> Field<'static> {
+        let label = |value| choice_label(language, spec.key, value);
+        let control = match spec.value_type == FieldType::Switch {
+            true => Control::of(FieldType::Choice(&["True", "False"]), label),
+            false => Control::of(spec.value_type, label),
         };
         let (label, mut help) = field_translations::resolver(language, spec);
         if self.kind == ResolverType::ActiveDirectory && spec.role == Some(Role::Account) {
@@ -153,13 +124,20 @@ impl ResolverForm<'_> {
                 "Zum Beispiel otp@corp.example. Lesezugriff genügt.",
             );
         }
-        field(name, label, help, None, &input)
+        let value = self.values.get(spec.key).map_or(spec.default_value(), String::as_str);
+        let is_stored_password = spec.role == Some(Role::Password) && self.has_password;
+        Field {
+            placeholder: if is_stored_password { language.say("stored", "gespeichert") } else { "" },
+            // Browsers cannot show a validation error for a required field inside a collapsed section.
+            is_required: (spec.presence == Presence::Required && !spec.is_advanced && !spec.is_secret())
+                || spec.key == "Table",
+            ..Field::new(spec.key, label, control).value(value).help(help)
+        }
     }
 }
 
-/// Renders a dropdown, adding the stored value if it is not among `choices`.
-fn choice_dropdown(language: Language, name: &str, choices: &[&str], stored: &str) -> Html {
-    let label = |value| match (name, value) {
+fn choice_label(language: Language, name: &str, value: &'static str) -> &'static str {
+    match (name, value) {
         ("EnforceTLS", "False") => {
             language.say("No (passwords are sent in plain text)", "Nein (Passwörter im Klartext)")
         }
@@ -179,11 +157,7 @@ fn choice_dropdown(language: Language, name: &str, choices: &[&str], stored: &st
         (_, "mysql") => "MySQL, MariaDB",
         (_, "sqlite") => "SQLite",
         _ => value,
-    };
-    let custom_choice = (!stored.is_empty() && !choices.contains(&stored)).then_some(stored);
-    let options: Vec<_> =
-        choices.iter().copied().chain(custom_choice).map(|value| (value, label(value))).collect();
-    dropdown(name, &options, stored)
+    }
 }
 
 #[cfg(test)]
@@ -200,12 +174,11 @@ mod tests {
             address: "/manage/stores/new?kind=passwd",
             values: &FieldValues::from([("fileName".to_owned(), "/etc/<users>".to_owned())]),
             has_password: false,
-            needs_password: false,
             is_stored,
             is_read_only: false,
             test_result,
             name_and_realm: &placement,
-            csrf: "c",
+            editor: &Editor::with_input(&[]),
         };
         form.render(Language::English).into_string()
     }
