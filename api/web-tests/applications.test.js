@@ -167,6 +167,7 @@ test("the form sets up an OpenID Connect client, whose secret is no key for othe
   await admin.fill("Addresses", "192.0.2.9");
   await choose("First factor", "Checked by the application");
   await choose("Type", "Single sign-on (OpenID Connect)");
+  assert.equal(await page.getByLabel("Email claim").locator(":checked").innerText(), "Not sent");
   await admin.fill("Redirect URIs", "http://grafana.example.com/login");
   await admin.press("Save");
   await admin.expectText("must use https");

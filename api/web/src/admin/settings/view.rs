@@ -353,6 +353,9 @@ impl Row {
             .options()
             .iter()
             .map(|(value, [english, german])| (*value, language.say(english, german)));
+        // An empty value that is not offered must not turn into the first option.
+        let is_unlisted = self.value.is_empty() && options.clone().all(|(value, _)| !value.is_empty());
+        let options = options.chain(is_unlisted.then_some(("", "")));
         let control = match self.spec.input {
             // A checkbox could not show an invalid value.
             Input::Switch if matches!(self.value.as_str(), "True" | "False") => Control::Checkbox,

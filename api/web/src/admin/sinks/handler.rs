@@ -21,7 +21,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let mut tested = None;
     let result = match editor.action() {
         "" => Ok(None),
-        "create" | "save" => save(&mut call, &ctx, &editor, &name).await.map(Some),
+        "create" | "save" => Box::pin(save(&mut call, &ctx, &editor, &name)).await.map(Some),
         "remove" => {
             let removed = call.run_as_action("system/delSink", RemoveSink(name.as_str().into())).await;
             removed.map(|()| Some(Flash::new("remove", &name).redirect_to(&call, PAGE)))

@@ -6,7 +6,9 @@ use tessera_api_ops::applications::{claimed_groups_text, group_reference, replie
 use tessera_core::configuration::Configuration;
 use tessera_core::configuration::application::is_second_factor;
 use tessera_core::decide::system::applications::{ApplicationEntry, format_last_day};
-use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, TokenType};
+use tessera_core::record::{
+    ApplicationKind, ApplicationV1, FirstFactor, OidcClientV1, OidcOptionsV1, TokenType,
+};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
 use crate::admin::applications::labels::{kind_label, warning};
@@ -32,7 +34,10 @@ impl<'a> Table<'a> {
         if !self.is_connected() || self.kind() == ApplicationKind::Oidc {
             let claimed = self.record().map(claimed_groups_text).unwrap_or_default();
             let client = self.record().and_then(|record| record.connection.oidc.clone());
-            groups.extend(oidc::fields(self.language, &client.unwrap_or_default(), claimed));
+            // A new client learns nothing about its users that the administrator has not chosen.
+            let options = OidcOptionsV1 { omits_email: true, ..OidcOptionsV1::default() };
+            let client = client.unwrap_or_else(|| OidcClientV1 { options, ..OidcClientV1::default() });
+            groups.extend(oidc::fields(self.language, &client, claimed));
         }
         if self.has_rules() {
             groups.extend([self.users(), self.first_factor()]);

@@ -114,6 +114,8 @@ impl ResolverForm<'_> {
     fn field(&self, language: Language, spec: &fields::Field) -> Field<'static> {
         let label = |value| choice_label(language, spec.key, value);
         let control = match spec.value_type == FieldType::Switch {
+            // The first option stands in for an empty value.
+            true if spec.default_value() == "False" => Control::either(label("False"), label("True")),
             true => Control::of(FieldType::Choice(&["True", "False"]), label),
             false => Control::of(spec.value_type, label),
         };
