@@ -39,6 +39,9 @@ use smol_str::SmolStr;
 use crate::record::TokenType;
 use crate::time::UnixMillis;
 
+/// Precedes, in a row's `info`, the serial of a token that a finished enrollment has removed.
+pub const REPLACES_TOKEN: &str = "replaces token";
+
 /// An audit log row. Its number and its position in the hash chain are assigned when it is applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GenericAuditRow<Text> {

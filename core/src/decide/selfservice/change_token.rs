@@ -111,6 +111,36 @@ impl SelfServiceAction for ChangeToken {
     }
 }
 
+/// Blocks all the tokens that were on a lost device, or none if one of them is refused.
+#[derive(Clone, Debug)]
+pub struct BlockTokens(pub Vec<String>);
+
+impl SelfServiceAction for BlockTokens {
+    type Reply = ();
+
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<(), Stop> {
+        session.require_permission(cx, DISABLE.name)?;
+        require_param(self.0.first(), "serial")?;
+        let mut serials = Vec::new();
+        for serial in &self.0 {
+            serials.push(session.token(cx, Some(serial))?.0);
+        }
+        block(cx, session, &serials)?;
+        audit_serials(cx, &serials);
+        cx.audit.success = true;
+        Ok(())
+    }
+}
+
+fn block(cx: &mut Context<'_>, session: &Session, serials: &[Serial]) -> Result<(), Stop> {
+    for serial in serials {
+        lost_device::revoke(cx, serial)?;
+    }
+    session.end_other_sessions(cx);
+    cx.note("reported as lost");
+    Ok(())
+}
+
 /// A resync needs only the password and can unlock the token, so from an unfamiliar network it counts as a guess.
 fn resync_within_limit(
     cx: &mut Context<'_>,
@@ -151,11 +181,7 @@ impl ChangeToken {
         match &self.change {
             Change::Enable => enable(cx, session, serial, token)?,
             Change::Disable => disable(cx, serial),
-            Change::Block => {
-                lost_device::revoke(cx, serial)?;
-                session.end_other_sessions(cx);
-                cx.note("reported as lost");
-            }
+            Change::Block => block(cx, session, std::slice::from_ref(serial))?,
             Change::Delete => {
                 remove_token(cx, serial);
                 undo_journal::record_removal_by_owner(cx, token);

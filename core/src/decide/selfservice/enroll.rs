@@ -11,7 +11,7 @@ use crate::decide::login::validate::UsedToken;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decide::selfservice::pin_rule::{can_choose_pin, inherit_pin, set_first_pin, set_pin};
-use crate::decide::selfservice::session::{SelfServiceAction, Session};
+use crate::decide::selfservice::session::{LINK_MARK_KEY, SelfServiceAction, Session};
 use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment, load_draft};
@@ -23,7 +23,7 @@ use crate::policy::catalogue::selfservice::{
     ACTIVATE_OCRA2, ACTIVATE_QR2, DELETE, EDIT_EMAIL, EDIT_SMS, HMAC_HASHLIB, HMAC_OTPLEN, SET_OTP_PIN,
     TOTP_HASHLIB, TOTP_OTPLEN, TOTP_TIMESTEP,
 };
-use crate::record::{Key, Pin, Record, SessionStage, TokenType, TokenV1};
+use crate::record::{Key, Pin, Record, SessionStage, TokenType, TokenV1, token_info};
 use crate::secret::SecretText;
 use crate::token::init::{Init, OcraParams, SeedSource};
 use crate::user::Serial;
@@ -218,7 +218,13 @@ fn begin(
         cx.view.put(Key::Token(previous.clone()), Record::Token(token.clone()));
     }
     if let Some((_, token)) = old.first() {
-        change_token(cx, serial, |new| new.realms.clone_from(&token.realms));
+        change_token(cx, serial, |new| {
+            new.realms.clone_from(&token.realms);
+            // The name of an SMS or email token may contain its old address.
+            if init.description.is_none() && stored_address(&session.user, token.token_type).is_none() {
+                new.description.clone_from(&token.description);
+            }
+        });
     }
     others.sort_by_key(|(_, token)| !token.active);
     let has_otp_pin =
@@ -230,9 +236,16 @@ fn begin(
     }
     pending::mark_pending(cx, serial, EnrollmentOrigin::Portal, &old_serials);
     if is_recovery_codes {
+        if let Some(mark) = session.link_mark() {
+            change_token(cx, serial, |token| token_info::set_text(&mut token.info, LINK_MARK_KEY, &mark));
+        }
         pending::finish(cx, &session.user, serial)?;
-    } else {
-        session.record.enrolling_token = Some(serial.clone());
+        return Ok(enrolled);
+    }
+    session.record.enrolling_token = Some(serial.clone());
+    // The first options did not exclude the old passkeys, so the old phone would have accepted them.
+    if token_type == TokenType::Fido2 && old.iter().any(|(_, token)| token.active) {
+        return pending::renew(cx, &session.user, serial);
     }
     Ok(enrolled)
 }

@@ -30,7 +30,7 @@ use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::{IntOrDuration, OtpPinMode};
 use crate::record::{
-    Key, Record, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1,
+    Key, Record, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1, token_info,
 };
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -38,6 +38,9 @@ use crate::user::{Serial, TransactionId};
 
 /// Default grace period: a user who verified a second factor this recently is not asked for it again.
 const STEP_UP_GRACE_SECONDS: u64 = 300;
+
+/// The token info key for [`Session::link_mark`].
+pub(super) const LINK_MARK_KEY: &str = "enrollment_link";
 
 #[derive(Clone, Debug)]
 pub struct SessionCredential {
@@ -296,6 +299,7 @@ impl Session {
             let Some(token) = cx.view.token(&serial) else { continue };
             if self.is_enrolling(&serial, &token)
                 || (self.is_finished_invitation() && self.record.enrolling_token.as_ref() == Some(&serial))
+                || self.has_made_through_link(&token)
                 || !(is_pending(&token) || self.record.stage == SessionStage::Invited)
             {
                 tokens.push((serial, token));
@@ -366,15 +370,29 @@ impl Session {
         self.record.stage == SessionStage::Invited && self.record.confirmed_at.is_some()
     }
 
-    /// Returns true if this session may add recovery codes. A link must not replace or duplicate existing ones.
+    /// Returns true if this session may add recovery codes. A link may replace only those that it has made itself,
+    /// whose page may never have arrived.
     pub(super) fn may_add_recovery_codes(&self, cx: &mut Context<'_>) -> bool {
-        let has_codes = tokens_of(cx, &self.user)
-            .iter()
-            .any(|serial| cx.view.token(serial).is_some_and(|token| token.token_type == TokenType::Tan));
-        // An application's sign-in has no page that shows them, and an administrator's accepts no self-enrolled token.
-        self.application.is_none()
+        let has_other_codes = tokens_of(cx, &self.user).iter().any(|serial| {
+            cx.view.token(serial).is_some_and(|token| {
+                token.token_type == TokenType::Tan && !self.has_made_through_link(&token)
+            })
+        });
+        // They are only a fallback for an application's sign-in, and an administrator's accepts no self-enrolled token.
+        (self.application.is_none() || self.new_token(cx).is_some())
             && !self.user.is_administrator()
-            && (self.record.stage != SessionStage::Invited || !has_codes)
+            && (self.record.stage != SessionStage::Invited || !has_other_codes)
+    }
+
+    /// Returns what marks the recovery codes that a finished invitation makes. A serial alone could be used again.
+    pub(super) fn link_mark(&self) -> Option<String> {
+        let (serial, at) = self.record.enrolling_token.as_ref().zip(self.record.confirmed_at)?;
+        self.is_finished_invitation().then(|| format!("{serial} {}", at.0))
+    }
+
+    fn has_made_through_link(&self, token: &TokenV1) -> bool {
+        token_info::text(&token.info, LINK_MARK_KEY)
+            .is_some_and(|mark| self.link_mark().as_deref() == Some(mark))
     }
 
     /// Returns when a second factor was last verified. A session that does not say which one has to ask again.

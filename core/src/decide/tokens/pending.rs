@@ -9,6 +9,7 @@ use std::sync::Arc;
 use super::enroll::load_draft;
 use super::verify_enrollment;
 use crate::algo::seed;
+use crate::audit::REPLACES_TOKEN;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::stored::sessions;
@@ -157,7 +158,7 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
     for old in replaced_tokens(&token) {
         if tokens_of(cx, user).contains(&old) {
             remove_token(cx, &old);
-            cx.note(&format!("replaces token {old}"));
+            cx.note(&format!("{REPLACES_TOKEN} {old}"));
         }
     }
     let policy_scope = EnrollmentScope::for_user(user);
