@@ -1,4 +1,4 @@
-// Handles OTP fields and displayed seeds.
+// Handles OTP fields, and forms that must not be sent twice.
 
 // Submit the form when the last digit is typed.
 document.addEventListener("input", (event) => {
@@ -8,24 +8,17 @@ document.addEventListener("input", (event) => {
   if (digits && field.value.replace(/\s/g, "").length === digits) field.form?.requestSubmit();
 });
 
-// Many users still press Enter. A second request would cancel the first, which has already used up the code.
-let factorSentAt = 0;
+// A second request would cancel the first, which has already used up a code or made recovery codes. Many users press
+// Enter after the last digit, or tap twice on a slow network.
+/** @type {Map<Element, number>} */
+const sentAt = new Map();
+addEventListener("pageshow", () => sentAt.clear());
 window.addEventListener("submit", (event) => {
-  if (event.defaultPrevented || !(event.target instanceof Element) || !event.target.matches("#confirm")) return;
-  if (Date.now() - factorSentAt < 10 * 1000) event.preventDefault();
-  else factorSentAt = Date.now();
+  const form = event.target;
+  if (event.defaultPrevented || !(form instanceof Element) || !form.matches("#confirm, .in-portal form")) return;
+  if (Date.now() - (sentAt.get(form) ?? 0) < 10 * 1000) event.preventDefault();
+  else sentAt.set(form, Date.now());
 });
-
-// Removes seeds from an unattended screen and from the browser's page cache.
-function forgetSecrets() {
-  for (const secret of document.querySelectorAll("[data-secret]")) secret.remove();
-}
-addEventListener("pagehide", forgetSecrets);
-if (document.querySelector("[data-secret]")) setTimeout(forgetSecrets, 5 * 60 * 1000);
-
-// A reload must not resubmit the form, which would invalidate the scanned or printed secret.
-const reloadUrl = document.querySelector("[data-address]")?.getAttribute("data-address");
-if (reloadUrl) history.replaceState(null, "", reloadUrl);
 
 // Refocus the field after a wrong code.
 document.addEventListener("part", () => /** @type {HTMLElement | null} */ (document.querySelector("#confirm .input"))?.focus());

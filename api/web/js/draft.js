@@ -10,7 +10,7 @@ let draftRequest;
 let draftTimer;
 
 /**
- * Posts the form and replaces the given elements from the response. Does nothing if the request fails.
+ * Posts the form and replaces the given elements from the response. Only a button reports a failure.
  * @param {HTMLFormElement} form
  * @param {string} ids
  * @param {HTMLButtonElement} [pressed]
@@ -26,7 +26,9 @@ async function refreshDraft(form, ids, pressed) {
   const reply = await fetch(address, options).catch(() => undefined);
   const text = reply?.ok && !reply.redirected ? await reply.text().catch(() => undefined) : undefined;
   await waitForRelease();
-  if (text === undefined || controller.signal.aborted) return;
+  if (controller.signal.aborted) return;
+  if (pressed) showFailure(text === undefined ? pageText("offline") : undefined);
+  if (text === undefined) return;
   const page = new DOMParser().parseFromString(markup.createHTML(text), "text/html");
   const focused = document.activeElement?.id ?? "";
   const open = [...form.querySelectorAll("details[open]")].map((one) => one.id);

@@ -28,11 +28,7 @@ function follow(enabled) {
 async function refreshAudit() {
   const address = new URL(location.href);
   for (const name of ["page", "until"]) address.searchParams.delete(name);
-  try {
-    await replacePart(address, "found");
-  } catch {
-    follow(false);
-  }
+  if (!(await replacePart(address, "found"))) follow(false);
 }
 
 function showFollowing() {

@@ -31,7 +31,7 @@ window.addEventListener("submit", (event) => {
 });
 
 /**
- * Fetches a URL and replaces one element from the response.
+ * Fetches a URL and replaces one element from the response. Returns false if it has reported a failure instead.
  * @param {string | URL} address
  * @param {string} id
  * @param {RequestInit} [options]
@@ -41,18 +41,29 @@ async function replacePart(address, id, options = {}) {
   const controller = (partRequest = new AbortController());
   const old = document.getElementById(id);
   old?.setAttribute("aria-busy", "true");
+  const fail = (/** @type {string | null} */ text = null) => {
+    old?.removeAttribute("aria-busy");
+    showFailure(text ?? pageText(options.method === "POST" ? "unanswered" : "offline"));
+    return false;
+  };
   try {
     const reply = await fetch(address, { ...options, signal: controller.signal, headers: { "Tessera-Part": id } });
     // The server sends this in place of a redirect that may lead to another site.
     const destination = reply.headers.get("Tessera-Location");
-    if (destination) return location.assign(destination);
+    if (destination) {
+      location.assign(destination);
+      return true;
+    }
     const page = await parsePage(reply);
     await waitForRelease();
-    if (controller.signal.aborted) return;
-    const fresh = page.getElementById(id);
-    if (!old || !fresh || !reply.ok) {
+    if (controller.signal.aborted) return true;
+    const [fresh, error] = [page.getElementById(id), page.querySelector("[data-error]")?.getAttribute("data-error")];
+    // Loading the address would lose what the user has typed, and would not repeat a POST.
+    if (reply.status >= 500 || (options.method === "POST" && !reply.ok && (error || !fresh))) return fail(error);
+    showFailure();
+    if (!old || !fresh || (!reply.ok && options.method !== "POST")) {
       location.assign(reply.url);
-      return;
+      return true;
     }
     old.replaceWith(document.adoptNode(fresh));
     const notice = page.getElementById("notice");
@@ -63,10 +74,9 @@ async function replacePart(address, id, options = {}) {
     // Fetch content that the server deferred.
     const late = document.querySelector("a[data-late]");
     if (late instanceof HTMLAnchorElement) void replacePart(late.href, late.dataset.part ?? id);
-  } catch (error) {
-    if (controller.signal.aborted) return;
-    old?.removeAttribute("aria-busy");
-    throw error;
+    return true;
+  } catch {
+    return controller.signal.aborted || fail();
   }
 }
 

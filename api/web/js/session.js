@@ -43,7 +43,7 @@ async function signIn() {
   for (;;) {
     const step = page.querySelector("form[action='/manage/login']")?.closest(".narrow");
     if (!step) break;
-    for (const heading of step.querySelectorAll("h1, .lead")) heading.remove();
+    for (const heading of step.querySelectorAll("h1, .lead, .to-portal")) heading.remove();
     dialog.replaceChildren(document.adoptNode(step));
     if (!dialog.open) dialog.showModal();
     page = await fetchPage("/manage/login", { method: "POST", body: formBody(await nextSubmission(step)) });
@@ -66,7 +66,15 @@ document.addEventListener("submit", async (event) => {
   if (isSameSession && Date.now() - lastResponseAt < IDLE_MS) return;
   event.preventDefault();
   event.stopImmediatePropagation();
-  if (!isSameSession || !(await fetch("/manage/context")).ok) await signIn();
+  try {
+    const status = isSameSession ? (await fetch("/manage/context")).status : 401;
+    if (status >= 500) return showFailure(pageText("offline"));
+    if (status >= 400) await signIn();
+  } catch {
+    document.querySelector("dialog.sign-in")?.remove();
+    return showFailure(pageText("offline"));
+  }
+  showFailure();
   lastResponseAt = Date.now();
   isResubmitting = true;
   form.requestSubmit(button);

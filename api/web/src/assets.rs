@@ -67,17 +67,20 @@ pub(crate) static STYLES: LazyLock<Asset> = LazyLock::new(|| {
     )
 });
 
-/// The JavaScript bundle. The files share one module scope, but each may use only the helpers in `part.js`.
+/// The JavaScript bundle. The files share one module scope, but each may use only the helpers in `part.js` and
+/// `connection.js`.
 pub(crate) static SCRIPTS: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new(
         "/static/tessera.js",
         "text/javascript; charset=utf-8",
         &[
+            include_str!("../js/connection.js"),
             include_str!("../js/part.js"),
             include_str!("../js/session.js"),
             include_str!("../js/again.js"),
             include_str!("../js/keys.js"),
             include_str!("../js/code.js"),
+            include_str!("../js/secret.js"),
             include_str!("../js/passkey.js"),
             include_str!("../js/dashboard.js"),
             include_str!("../js/draft.js"),

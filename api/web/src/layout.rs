@@ -190,10 +190,36 @@ pub(crate) fn document(
                 link rel="expect" href="#page-end" blocking="render";
                 script type="module" src=(SCRIPTS.url()) {}
             }
-            body class=(class) { (skip_link(language)) (body) template #page-end {} }
+            body class=(class) { (skip_link(language)) (body) (script_texts(language)) }
         }
     };
     page.into_string()
+}
+
+/// Ends the page, and carries what the scripts say when they cannot ask the server.
+fn script_texts(language: Language) -> Html {
+    html! {
+        template #page-end
+            data-offline=(language.say(
+                "The server cannot be reached. Check your connection and try again.",
+                "Der Server ist nicht erreichbar. Prüfen Sie Ihre Verbindung und versuchen Sie es erneut.",
+            ))
+            data-unanswered=(language.say(
+                "No answer arrived, so the result is unknown. Check your connection and try again.",
+                "Es kam keine Antwort, daher ist das Ergebnis unbekannt. Prüfen Sie Ihre Verbindung und versuchen Sie es erneut.",
+            ))
+            data-stale=(language.say(
+                "This page has not been updated since TIME and may be wrong. Reload it.",
+                "Diese Seite wurde seit TIME nicht aktualisiert und stimmt möglicherweise nicht mehr. Laden Sie sie neu.",
+            ))
+            data-covered=(language.say("Hidden so that no one else can read it.", "Ausgeblendet, damit niemand mitliest."))
+            data-show=(language.say("Show again", "Wieder anzeigen"))
+            data-forgotten=(language.say(
+                "This was removed for security. If you still need it, continue and create it again.",
+                "Das wurde zur Sicherheit entfernt. Falls Sie es noch brauchen, fahren Sie fort und erzeugen Sie es neu.",
+            ))
+            data-continue=(language.say("Continue", "Weiter")) {}
+    }
 }
 
 fn skip_link(language: Language) -> Html {
