@@ -7,6 +7,7 @@ use tessera_api_http::page_request::{Area, ErrorPages, PageRequest, SignedInAdmi
 use tessera_api_http::reply::{Reply, ReplyOutcome, web_page};
 use tessera_core::configuration::Configuration;
 use tessera_core::decision::Refusal;
+use tessera_core::settings::branding::NAME_KEY;
 
 use super::view::{ErrorKind, ErrorPage};
 use crate::admin::context::AdminContext;
@@ -36,7 +37,10 @@ pub(crate) fn refusal_page(
             (ErrorKind::NotOffered, StatusCode::FORBIDDEN)
         }
         Refusal::NotAllowed(_) => (ErrorKind::Forbidden, StatusCode::FORBIDDEN),
-        Refusal::Unavailable(_) => (ErrorKind::Refused, StatusCode::SERVICE_UNAVAILABLE),
+        Refusal::Unavailable(_) => (ErrorKind::Outage, StatusCode::SERVICE_UNAVAILABLE),
+        Refusal::UnknownSerial(_) if page_request.area == Area::Portal => {
+            (ErrorKind::MethodGone, StatusCode::NOT_FOUND)
+        }
         Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (ErrorKind::NotFound, StatusCode::NOT_FOUND),
         _ => (ErrorKind::Refused, StatusCode::BAD_REQUEST),
     };
@@ -56,7 +60,8 @@ pub(crate) fn server_error_page(
     let kind = match reply.status {
         _ if reply.outcome != ReplyOutcome::Unavailable && !reply.body.is_empty() => return reply,
         StatusCode::SERVICE_UNAVAILABLE if reply.headers.contains_key(RETRY_AFTER) => ErrorKind::Busy,
-        StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Timeout,
+        StatusCode::SERVICE_UNAVAILABLE if page_request.is_post => ErrorKind::Timeout,
+        StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Outage,
         StatusCode::INTERNAL_SERVER_ERROR => ErrorKind::Internal,
         _ => return reply,
     };
@@ -78,15 +83,19 @@ fn page(
 ) -> Reply {
     let is_oidc = page_request.area == Area::Oidc;
     // Anyone can reach these pages, and the detail may name internal servers.
-    let (kind, detail) = match (is_oidc, kind) {
-        (true, ErrorKind::OtherFactor | ErrorKind::NotOffered) => (ErrorKind::NotOffered, ""),
-        (true, _) => (ErrorKind::Interrupted, ""),
-        (false, _) => (kind, detail),
+    let (kind, detail) = match (page_request.area, kind) {
+        (Area::Oidc, ErrorKind::OtherFactor | ErrorKind::NotOffered) => (ErrorKind::NotOffered, ""),
+        (Area::Oidc, _) => (ErrorKind::Interrupted, ""),
+        (Area::Portal, ErrorKind::Refused | ErrorKind::Internal) => (ErrorKind::PortalFailure, ""),
+        (Area::Portal, _) => (kind, ""),
+        (Area::Admin, _) => (kind, detail),
     };
     // Do not link back to a rejected GET request, because following the link would fail again.
+    let is_repeatable =
+        page_request.is_post || is_oidc || matches!(kind, ErrorKind::Outage | ErrorKind::Busy);
     let back = if kind == ErrorKind::OtherFactor {
         "/selfservice/confirm"
-    } else if page_request.is_post || is_oidc || matches!(kind, ErrorKind::Timeout | ErrorKind::Busy) {
+    } else if is_repeatable && kind != ErrorKind::MethodGone {
         page_request.safe_redirect_target(&page_request.address)
     } else {
         page_request.home()
@@ -100,12 +109,24 @@ fn page(
     }
     let home = if is_oidc { back } else { page_request.home() };
     let brand = &Brand::load(configuration);
-    web_page(MinimalLayout { language, brand, site: "Tessera", home }.page(title, &content))
+    let site = configuration.settings.text(NAME_KEY).map(str::trim).filter(|name| !name.is_empty());
+    let site = site.filter(|_| page_request.area != Area::Admin).unwrap_or("Tessera");
+    web_page(MinimalLayout { language, brand, site, home }.page(title, &content))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_submitted_form_may_have_changed_something() {
+        for is_post in [true, false] {
+            let mut request = PageRequest::default();
+            request.is_post = is_post;
+            let page = server_error_page(&Configuration::default(), &request, Reply::unavailable());
+            assert_eq!(String::from_utf8_lossy(&page.body).contains("may still have been applied"), is_post);
+        }
+    }
 
     #[test]
     fn only_the_page_of_a_busy_node_says_when_to_retry() {

@@ -27,6 +27,12 @@ pub(crate) enum ErrorKind {
     NotFound,
     /// The cluster timed out. The change may or may not have been applied.
     Timeout,
+    /// A directory did not answer, or the cluster did not while a page was only being read.
+    Outage,
+    /// A refusal or defect in the portal, whose users can neither read logs nor change the configuration.
+    PortalFailure,
+    /// The portal's page is about a sign-in method that is gone.
+    MethodGone,
     /// The request was turned away.
     Busy,
     Internal,
@@ -38,7 +44,7 @@ impl ErrorPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Html {
         let (title, text) = self.title_and_text(language);
         let note = Note {
-            tone: if matches!(self.kind, ErrorKind::Timeout | ErrorKind::Busy) {
+            tone: if matches!(self.kind, ErrorKind::Timeout | ErrorKind::Outage | ErrorKind::Busy) {
                 Tone::Warn
             } else {
                 Tone::Error
@@ -48,11 +54,12 @@ impl ErrorPage<'_> {
             buttons: Some(button("main", self.return_url, None, self.button_label(language))),
         };
         html! {
-            div.work.person {
+            // A script that has asked for a part of a page shows this attribute.
+            div.work.person data-error={ (title) ". " (text) " " (self.detail) } {
                 h1.hidden { (title) }
                 (note.banner())
                 @if !self.detail.is_empty() {
-                    p { (self.detail) @if self.code != 0 { " " span.code.soft { "ERR" (self.code) } } }
+                    p lang="en" { (self.detail) @if self.code != 0 { " " span.code.soft { "ERR" (self.code) } } }
                 }
                 p.soft.small { (language.say("Request ID ", "Anfrage-ID ")) span.code { (self.request_id) } }
             }
@@ -62,7 +69,7 @@ impl ErrorPage<'_> {
     fn button_label(&self, language: Language) -> &'static str {
         if self.kind == ErrorKind::Timeout {
             language.say("Check status", "Status prüfen")
-        } else if matches!(self.kind, ErrorKind::Interrupted | ErrorKind::Busy) {
+        } else if matches!(self.kind, ErrorKind::Interrupted | ErrorKind::Outage | ErrorKind::Busy) {
             language.say("Try again", "Erneut versuchen")
         } else if self.kind == ErrorKind::OtherFactor {
             language.say("Use another method", "Andere Methode verwenden")
@@ -71,6 +78,7 @@ impl ErrorPage<'_> {
         }
     }
 
+    #[expect(clippy::too_many_lines, reason = "a table of texts")]
     pub(crate) const fn title_and_text(&self, language: Language) -> (&'static str, &'static str) {
         match self.kind {
             ErrorKind::Refused => (language.say("The action failed", "Aktion fehlgeschlagen"), ""),
@@ -96,9 +104,30 @@ impl ErrorPage<'_> {
                     "Versuchen Sie es gleich noch einmal. Hilft das nicht, wenden Sie sich an Ihren Helpdesk.",
                 ),
             ),
+            ErrorKind::Outage => (
+                language.say("The service is unavailable at the moment", "Der Dienst ist im Moment nicht verfügbar"),
+                language.say(
+                    "Try again in a few minutes. If it keeps failing, contact your help desk.",
+                    "Versuchen Sie es in einigen Minuten erneut. Hilft das nicht, wenden Sie sich an Ihren Helpdesk.",
+                ),
+            ),
+            ErrorKind::PortalFailure => (
+                language.say("This step could not be completed", "Dieser Schritt ist fehlgeschlagen"),
+                language.say(
+                    "Go back and try again. If it keeps failing, give your help desk the request ID below.",
+                    "Gehen Sie zurück und versuchen Sie es erneut. Hilft das nicht, nennen Sie Ihrem Helpdesk die Anfrage-ID.",
+                ),
+            ),
+            ErrorKind::MethodGone => (
+                language.say("This sign-in method was not found", "Diese Anmeldemethode wurde nicht gefunden"),
+                language.say(
+                    "It was deleted, or its setup was started again. Go back to see your current methods.",
+                    "Sie wurde gelöscht, oder ihre Einrichtung wurde neu begonnen. Gehen Sie zurück zu Ihren aktuellen Methoden.",
+                ),
+            ),
             ErrorKind::NotFound => (language.say("Not found", "Nicht gefunden"), ""),
             ErrorKind::Timeout => (
-                language.say("The cluster did not respond in time", "Der Cluster hat nicht rechtzeitig geantwortet"),
+                language.say("The service did not respond in time", "Der Dienst hat nicht rechtzeitig geantwortet"),
                 language.say(
                     "Your change may still have been applied. Check before you try again.",
                     "Ihre Änderung wurde möglicherweise trotzdem ausgeführt. Prüfen Sie das, bevor Sie es erneut \
