@@ -15,7 +15,7 @@ import { axe, DEVICES, inspect } from "./harness/inspection.js";
 import { pairPhone } from "./harness/phone.js";
 import { User } from "./harness/user.js";
 
-const staff = Array.from({ length: 8 }, (_, number) => `user${number}`);
+const staff = Array.from({ length: 9 }, (_, number) => `user${number}`);
 
 // The callback redirects to yet another origin, as a proxy for several applications does.
 const client = createServer(({ url, headers }, reply) => {
@@ -123,6 +123,14 @@ for (const device of [DEVICES[0], DEVICES.at(-1)]) {
     assert.deepEqual(tab.errors.filter((error) => !/status of 40[03]/.test(error)), []);
   });
 }
+
+test("a user whose token is locked learns how long to wait", async () => {
+  const [{ login }, tab] = [await enrolledUser(), await Tab.open()];
+  await fixtures.setPolicy("locks", "authentication", "lock_ends=15m", login);
+  await fixtures.lock(login);
+  await tab.begin(login);
+  await tab.expectText(/use it again in 1\d min/);
+});
 
 test("two tabs each return with their own state", async () => {
   const [{ login, seed }, first] = [await enrolledUser(), await Tab.open()];

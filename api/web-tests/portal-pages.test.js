@@ -62,6 +62,9 @@ async function walk(user, login, number, checkPage) {
   await user.page.goto(`${user.site}/selfservice/new/tan`);
   await user.press("(Show my codes|Codes anzeigen)");
   await waitAndCheck("codes", /not be shown again|nur jetzt/);
+  await user.page.goto(`${user.site}/selfservice/lost`);
+  await user.press("(Disable the selected|Auswahl)");
+  await waitAndCheck("blocked", /Still enabled|Weiterhin aktiv/);
   const { pathname, search } = new URL((await cluster.call("/admin/invite", { user: login, realm: REALM, type: "fido2", send: "false" })).link);
   await openAndCheck("link", pathname + search);
   await user.press("(Get started|Beginnen)");

@@ -90,8 +90,8 @@ const TASKS = [
     async run(user, { login, seed, midway }) {
       await user.press("I lost my phone");
       await midway();
-      await user.press("Disable:");
-      await user.expectText("No one can sign in with this method");
+      await user.press("Disable the selected");
+      await user.expectText("No one can sign in with these methods");
       assert.equal(await fixtures.logIn(login, PIN + nextCode(seed)), false);
       await mailbox.waitForMatch(login, /A login method was blocked/);
       assert.equal(mailbox.messagesTo(login).filter((mail) => mail.includes("was blocked")).length, 1);

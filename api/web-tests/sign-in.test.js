@@ -13,7 +13,7 @@ import { PIN, REALM } from "./harness/fixtures.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
 import { User } from "./harness/user.js";
 
-const staff = Array.from({ length: 12 }, (_, number) => `user${number}`);
+const staff = Array.from({ length: 13 }, (_, number) => `user${number}`);
 
 const client = createServer((_, reply) => reply.end("Welcome"));
 await once(client.listen(0, "127.0.0.1"), "listening");
@@ -77,6 +77,8 @@ for (const device of DEVICES) {
     const seed = await user.page.locator("a[href^=otpauth]").getAttribute("href");
     await user.fill(/PIN/, PIN);
     await user.enterCode(codeNow(fromBase32(new URL(seed).searchParams.get("secret"))));
+    await user.check("complete", /Get recovery codes|Notfallcodes erzeugen/);
+    await user.press("(Continue to|Weiter zur)");
     await user.expectCode();
     assert.deepEqual(user.errors, []);
   });
@@ -91,7 +93,20 @@ test("enrollment on the way needs no scripts, and survives a wrong code", async 
   await user.enterCode(codeNow(seed, 100));
   await user.expectText("Incorrect code");
   await user.enterCode(codeNow(seed));
+  await user.press("Get recovery codes");
+  await user.press("I have saved them");
+  await user.press("Continue to the application");
   await user.expectCode();
+});
+
+test("a failed passkey prompt on the way leads back to the other methods", async () => {
+  const user = await Visitor.open();
+  await user.page.addInitScript(() => (navigator.credentials.create = () => Promise.reject(new DOMException("", "NotAllowedError"))));
+  await user.enterPassword(WIKI, staff.pop());
+  await user.press("Passkey");
+  await user.press("Choose another method");
+  await user.press("Authenticator");
+  await user.expectText("Aegis");
 });
 
 test("without self-enrollment, the page points to the open invitation", async () => {

@@ -195,7 +195,7 @@ fn add_selfservice_routes(mut table: RouteTable) -> RouteTable {
         .add_page("/selfservice/new", Get, User, selfservice::enroll::handler::type_picker)
         .add_page("/selfservice/new/{type}", Any, User, selfservice::enroll::handler::enroll_type)
         .add_page("/selfservice/tokens/{serial}", Any, User, selfservice::token::handler::detail_page)
-        .add_page("/selfservice/lost", Get, User, selfservice::troubleshooting::handler::handle_lost_token)
+        .add_page("/selfservice/lost", Any, User, selfservice::troubleshooting::handler::lost_phone)
         .add_page("/selfservice/moved", Any, User, selfservice::troubleshooting::handler::new_phone)
         .add_page("/selfservice/refused", Any, User, selfservice::troubleshooting::handler::resync)
         .add_page("/selfservice/pin", Any, User, selfservice::troubleshooting::handler::pin)

@@ -34,9 +34,9 @@ async fn changes_require_a_csrf_protected_form() {
     let home = get("/selfservice/".to_owned()).await.text();
     assert!(home.contains("&lt;i&gt;x") && !home.contains("<i>") && !home.contains(&secret));
     let csrf = home.split("name=\"csrf_token\" value=\"").nth(1).unwrap().split('"').next().unwrap();
-    let (path, block) = ("/selfservice/tokens/OWN", format!("do=block&csrf_token={csrf}"));
+    let (path, block) = ("/selfservice/lost", format!("do=block&old-OWN=true&csrf_token={csrf}"));
     get(format!("{path}?{block}")).await;
-    server.send(form(path, &cookie, "do=block")).await;
+    server.send(form(path, &cookie, "do=block&old-OWN=true")).await;
     let mut foreign = form(path, &cookie, &block);
     foreign.headers_mut().insert("sec-fetch-site", "cross-site".parse().unwrap());
     assert_eq!(server.send(foreign).await.status, 403);

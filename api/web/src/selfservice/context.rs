@@ -149,6 +149,8 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
             | Refusal::NotAllowed(_)
     ) {
         Err(failure)
+    } else if matches!(refusal, Refusal::Unavailable(_)) {
+        Ok(FormError::Outage)
     } else if matches!(refusal, Refusal::InvalidPin(_)) {
         Ok(FormError::InvalidPin)
     } else if matches!(refusal, Refusal::QuotaExceeded(_)) {
@@ -166,7 +168,7 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
 pub(crate) fn next_url(call: &Call) -> &str {
     // If the session expired during sign-in, `next` may point to a sign-in step. Never redirect back to such a step.
     let is_sign_in_url = |address: &str| {
-        ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/"]
+        ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/", "/selfservice/link"]
             .iter()
             .any(|step| address.starts_with(step))
     };

@@ -3,19 +3,19 @@
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
+use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::Refusal;
-use tessera_core::record::SessionStage;
+use tessera_core::record::{SessionStage, TokenType};
 
 use super::context::{self, PortalContext, public_page};
 use super::layout::{PortalPage, Viewer};
-use super::verify_token::setup_page;
-use crate::components::hidden_input;
+use super::verify_token::{resume_url, setup_page};
+use crate::components::{Icon, hidden_input};
 
 const LINK_AUDIT_ACTION: &str = "userservice/link";
 
@@ -67,8 +67,30 @@ pub(crate) async fn ready_page(call: Call) -> Result<Reply, Failure> {
         return public_page(&call, &|viewer, _| ready_view(viewer, html! {})).await;
     }
     let portal = portal?;
+    if portal.account.stage == SessionStage::Invited
+        && portal.account.tokens.iter().any(|token| token.is_pending)
+    {
+        return Ok(see_other(&resume_url(&call, &portal)));
+    }
     let instructions = portal.instructions(&call).await?;
-    let next_steps = html! { (instructions) (portal.recovery_code_offer()) };
+    let (account, viewer) = (&portal.account, portal.viewer());
+    let has_codes = account.tokens.iter().any(|token| token.token_type == TokenType::Tan);
+    let again = (
+        viewer.say("Get new recovery codes", "Neue Notfallcodes erzeugen"),
+        viewer.say(
+            "If you have not saved them. The earlier ones stop working.",
+            "Falls Sie sie nicht notiert haben. Die bisherigen werden ungültig.",
+        ),
+    );
+    let sign_in = if account.user.is_administrator() { "/manage/login" } else { "/selfservice/login" };
+    let next_steps = html! {
+        (instructions)
+        (portal.recovery_code_offer())
+        @if has_codes && account.may_add(TokenType::Tan) {
+            div.block { ul.offers { (viewer.menu_item("/selfservice/new/tan", Some("begin"), Icon::Lines, again)) } }
+        }
+        p.else { a href=(sign_in) { (viewer.say("Go to the sign-in page", "Zur Anmeldeseite")) } }
+    };
     Ok(portal.page(&call, &ready_view(portal.viewer(), next_steps)))
 }
 

@@ -21,8 +21,13 @@ pub(crate) enum FormError {
     Restricted(AccountRestriction),
     Outage,
     SignInExpired,
+    /// The session ended in the middle of an enrollment.
+    SetupEnded,
+    /// The session of an invitation ended after its token was set up.
+    InvitationEnded,
     OutdatedForm,
     WrongCode,
+    WrongRecoveryCode,
     WrongPinOrCode,
     NothingSelected,
     ResyncFailed,
@@ -128,6 +133,20 @@ const fn text(error: &FormError) -> (&'static str, &'static str) {
         FormError::SignInExpired => (
             "Your sign-in has expired. Start again.",
             "Ihre Anmeldung ist abgelaufen. Beginnen Sie von vorn.",
+        ),
+        FormError::SetupEnded => (
+            "This setup has expired or was continued elsewhere. If you started from a link, open that link again. \
+             Otherwise, sign in and start again.",
+            "Diese Einrichtung ist abgelaufen oder wurde anderswo fortgesetzt. Falls Sie über einen Link begonnen haben, \
+             öffnen Sie ihn erneut. Melden Sie sich sonst an und beginnen Sie von vorn.",
+        ),
+        FormError::InvitationEnded => (
+            "The time for getting recovery codes through your link is over. Sign in with your new method to get them.",
+            "Die Zeit, in der Ihr Link Notfallcodes erzeugen kann, ist vorbei. Melden Sie sich dafür mit Ihrer neuen Methode an.",
+        ),
+        FormError::WrongRecoveryCode => (
+            "This recovery code is incorrect or has already been used. Try another one from your list.",
+            "Dieser Notfallcode ist falsch oder wurde schon verwendet. Nehmen Sie einen anderen aus Ihrer Liste.",
         ),
         FormError::OutdatedForm => (
             "This page was out of date, for example after a sign-in in another tab. Try again.",

@@ -51,7 +51,7 @@ impl PortalContext {
         );
         html! {
             @if !has_codes && !account.tokens.is_empty() && account.may_add(TokenType::Tan) {
-                div.block { ul.offers { (viewer.menu_item("/selfservice/new/tan", Some("begin"), Icon::Lines, label)) } }
+                div.block { ul.offers { (viewer.menu_item(&self.flow.url("new/tan"), Some("begin"), Icon::Lines, label)) } }
             }
         }
     }

@@ -8,7 +8,7 @@ use tessera_core::decide::selfservice::login_page::LoginPageInfo;
 use crate::brand::Brand;
 use crate::components::timestamp::zone_note;
 use crate::components::{Form, Icon, hidden_input};
-use crate::flow::Flow;
+use crate::flow::{Flow, oidc_url};
 use crate::layout::document;
 
 pub(crate) const HOME: &str = "/selfservice/";
@@ -37,6 +37,15 @@ impl<'a> Viewer<'a> {
 
     pub(crate) fn button(self, address: &str, action: &str, class: &str, text: &str) -> Html {
         self.form(address, action, "", &html! { button.button.(class) { (text) } })
+    }
+
+    /// Leads from an enrollment within an application's sign-in back to the choice of methods.
+    pub(crate) fn other_method_link(self) -> Html {
+        html! {
+            @if let Flow::Setup(request) = self.flow {
+                p.else { a href=(oidc_url("confirm", request)) { (self.say("Choose another method", "Andere Methode wählen")) } }
+            }
+        }
     }
 
     /// Renders a menu item: a form if an action is given, and a link otherwise.
@@ -74,6 +83,8 @@ pub(crate) enum Layout {
     Home,
     /// A page for a single task, with a link back to the home page.
     Task,
+    /// A task's page with a secret that is shown once. Nothing around it may reload or replace it by accident.
+    Secret,
     Narrow,
 }
 
@@ -114,10 +125,11 @@ pub(crate) enum Navigation {
 impl PortalLayout<'_> {
     pub(crate) fn page(&self, viewer: Viewer<'_>, content: &PortalPage) -> String {
         let is_portal = self.navigation == Navigation::Portal;
+        let is_secret = content.layout == Layout::Secret;
         let body = html! {
             header {
                 a.brand href=[is_portal.then_some(HOME)] { (self.brand.logo()) (self.site) }
-                @if is_portal { a.button.round href="/selfservice/help" aria-label=(viewer.say("Help", "Hilfe")) { (Icon::Question) } }
+                @if is_portal { a.button.round href="/selfservice/help" target=[is_secret.then_some("_blank")] aria-label=(viewer.say("Help", "Hilfe")) { (Icon::Question) } }
                 @if is_portal && !viewer.csrf.is_empty() { (viewer.button("/selfservice/logout", "leave", "", viewer.say("Sign out", "Abmelden"))) }
             }
             main #main tabindex="-1" {
@@ -132,12 +144,12 @@ impl PortalLayout<'_> {
                     (content.body)
                 }
             }
-            @if self.navigation != Navigation::None { (self.footer(viewer)) }
+            @if self.navigation != Navigation::None { (self.footer(viewer, is_secret)) }
         };
         document(viewer.language, &self.brand, &content.title, self.site, "calm in-portal", &body)
     }
 
-    fn footer(&self, viewer: Viewer<'_>) -> Html {
+    fn footer(&self, viewer: Viewer<'_>, is_secret: bool) -> Html {
         let other = if viewer.language == Language::English { Language::German } else { Language::English };
         let action =
             if self.navigation == Navigation::Oidc { "/oidc/language" } else { "/selfservice/language" };
@@ -147,10 +159,12 @@ impl PortalLayout<'_> {
         ];
         html! {
             footer {
-                form method="post" action=(action) {
-                    button.plain.link name="language" value=(other.code()) lang=(other.code()) { (other.name()) }
+                @if !is_secret {
+                    form method="post" action=(action) {
+                        button.plain.link name="language" value=(other.code()) lang=(other.code()) { (other.name()) }
+                    }
                 }
-                @for (address, name) in links { @if let Some(address) = address { a href=(address) { (name) } } }
+                @for (address, name) in links { @if let Some(address) = address { a href=(address) target=[is_secret.then_some("_blank")] { (name) } } }
                 @if self.is_signed_in { (zone_note(viewer.language, &self.zone)) }
                 @if let Some(text) = self.footer { span { (text) } }
             }
@@ -165,10 +179,6 @@ fn flash_message(viewer: Viewer<'_>, completed_action: &str) -> Option<&'static 
             "Eingerichtet. Sie können sich jetzt damit anmelden.",
         ),
         "try" => viewer.say("Test successful.", "Test erfolgreich."),
-        "block" => viewer.say(
-            "Disabled. No one can sign in with this method.",
-            "Deaktiviert. Niemand kann sich damit anmelden.",
-        ),
         "disable" => viewer.say("Sign-in method disabled.", "Methode deaktiviert."),
         "enable" => viewer.say("Sign-in method enabled.", "Methode aktiviert."),
         "reset" => viewer.say("Sign-in method unlocked.", "Methode entsperrt."),

@@ -1,6 +1,6 @@
 //! Renders what a new token shows only once: its QR code or its recovery codes.
 
-use maud::html;
+use maud::{Html, html};
 
 use crate::components::{Icon, authenticator, token};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
@@ -23,6 +23,8 @@ pub(crate) struct ScanPage<'a> {
 impl ScanPage<'_> {
     pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
         let app_hint = authenticator::suitable_apps(viewer.language, self.url);
+        let image = html! { img.qr src=(self.image) alt=(viewer.say("QR code", "QR-Code")); };
+        let renew = html! { button.plain.link { (viewer.say("The code has expired? Get a new one", "Code abgelaufen? Neuen erzeugen")) } };
         let body = html! {
             ol.steps data-address=(self.factor_form.address) {
                 li.card.step {
@@ -38,9 +40,16 @@ impl ScanPage<'_> {
                         }
                     }
                     div.scan data-secret {
-                        a.button.main.wide.near href=(self.url) { (viewer.say("Open the app", "App öffnen")) }
-                        p.soft.small.near { (viewer.say("or scan this with another phone", "oder mit einem anderen Handy scannen")) }
-                        img.qr src=(self.image) alt=(viewer.say("QR code", "QR-Code"));
+                        // This page is probably open on the old phone, whose app must not get the account.
+                        @if self.is_replacement {
+                            p.near { (viewer.say("Scan this with your new phone.", "Scannen Sie das mit Ihrem neuen Handy.")) }
+                            (image)
+                            a.button.wide.near href=(self.url) { (viewer.say("This is my new phone: open the app", "Dies ist mein neues Handy: App öffnen")) }
+                        } @else {
+                            a.button.main.wide.near href=(self.url) { (viewer.say("Open the app", "App öffnen")) }
+                            p.soft.small.near { (viewer.say("or scan this with another phone", "oder mit einem anderen Handy scannen")) }
+                            (image)
+                        }
                     }
                 }
                 li.card.step { div.text {
@@ -54,6 +63,9 @@ impl ScanPage<'_> {
                 (viewer.say("Your phone is activated once you complete this step.", "Ihr Handy wird aktiviert, sobald Sie diesen Schritt abschließen."))
                 @if self.is_replacement { " " (viewer.say("Your old phone will then no longer work for signing in.", "Mit dem alten Handy können Sie sich danach nicht mehr anmelden.")) }
             }
+            // Unlike a key, a pairing code expires.
+            @if self.key.is_empty() { div.else { (viewer.form(&self.factor_form.address, "renew", "", &renew)) } }
+            (viewer.other_method_link())
         };
         let title = if self.is_replacement {
             viewer.say("Set up your new phone", "Richten Sie Ihr neues Handy ein")
@@ -61,7 +73,7 @@ impl ScanPage<'_> {
             viewer.say("Set up your phone", "Richten Sie Ihr Handy ein")
         };
         PortalPage::new(
-            Layout::Task,
+            Layout::Secret,
             title,
             viewer.say("Two steps, about a minute.", "Zwei Schritte, etwa eine Minute."),
             body,
@@ -69,6 +81,7 @@ impl ScanPage<'_> {
     }
 }
 
+/// `next` is the page that follows.
 pub(crate) fn recovery_codes(viewer: Viewer<'_>, codes: &[String], next: &str) -> PortalPage {
     let lead = viewer.say(
         "Print these codes or write them down, and store them separately from your phone. Each works once. They \
@@ -79,5 +92,20 @@ pub(crate) fn recovery_codes(viewer: Viewer<'_>, codes: &[String], next: &str) -
         div.block data-address=(next) { (token::code_list(viewer.language, codes)) }
         p.after { a.button.main href=(next) { (Icon::Check) (viewer.say("I have saved them", "Ich habe sie notiert")) } }
     };
-    PortalPage::new(Layout::Task, viewer.say("Your recovery codes", "Ihre Notfallcodes"), lead, body)
+    PortalPage::new(Layout::Secret, viewer.say("Your recovery codes", "Ihre Notfallcodes"), lead, body)
+}
+
+/// Renders the last page of an enrollment within an application's sign-in. `offer` leads to recovery codes.
+pub(crate) fn before_application(viewer: Viewer<'_>, address: &str, offer: &Html) -> PortalPage {
+    let button = viewer.button(
+        address,
+        "continue",
+        "main wide",
+        viewer.say("Continue to the application", "Weiter zur Anwendung"),
+    );
+    PortalPage::narrow(
+        viewer.say("Setup complete", "Einrichtung abgeschlossen"),
+        viewer.say("Your sign-in method is ready to use.", "Ihre Anmeldemethode ist einsatzbereit."),
+        html! { (offer) div.block { (button) } },
+    )
 }

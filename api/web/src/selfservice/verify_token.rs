@@ -17,18 +17,19 @@ use super::form_error::FormError;
 use super::layout::HOME;
 use super::second_factor::handler::{Step, can_drift, is_unpaired, run_step};
 use super::second_factor::view::FactorInput;
-use super::setup_view::{ScanPage, recovery_codes};
+use super::setup_view::{ScanPage, before_application, recovery_codes};
 use crate::components::token;
-use crate::flow::{Flow, OIDC_AUDIT_ACTION};
+use crate::flow::{Flow, NO_SESSION, OIDC_AUDIT_ACTION};
 use crate::selfservice::application_exit::proceed;
 
-const READY: &str = "/selfservice/ready";
+pub(crate) const READY: &str = "/selfservice/ready";
 
 /// `ANY /selfservice/try/{serial}`.
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open_at_stage(&call, SessionStage::Invited).await?;
     let (token, action) = (portal.token(call.path_param("serial"))?, form_action(&call));
     let serial = Some(token.row.serial.to_string());
+    let ends_setup = matches!(portal.flow, Flow::Setup(_)) && token.is_finished();
     let lacks_passkey = token.token_type == TokenType::Fido2 && !token.is_finished();
     let problem = match action.as_str() {
         "register" => {
@@ -40,6 +41,8 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
                 Err(failure) => Some(form_error(failure)?),
             }
         }
+        "" if ends_setup => return Ok(last_setup_page(&call, &portal, token)),
+        "continue" if ends_setup => return enter_application(&call, &portal).await,
         "renew" => None,
         "ask" if lacks_passkey => None,
         _ => return continue_setup(&mut call, &portal, token, &action).await,
@@ -83,15 +86,40 @@ pub(crate) async fn continue_setup(
 /// Leads to where the user was going.
 async fn leave_setup(call: &Call, portal: &PortalContext, token: &OwnToken) -> Result<Reply, Failure> {
     Ok(match &portal.flow {
-        Flow::Setup(request) => {
-            proceed(call, request, call.run_as_action(OIDC_AUDIT_ACTION, FinishSetup(request.clone())).await?)
-                .await?
+        Flow::Setup(_) => {
+            let portal = PortalContext::load(call, &portal.flow, SessionStage::Complete).await?;
+            if portal.recovery_code_offer().into_string().is_empty() {
+                return enter_application(call, &portal).await;
+            }
+            see_other(&portal.token_card(call, token).verify_url(&portal.flow))
         }
         _ if portal.account.stage == SessionStage::Invited => see_other(READY),
         Flow::Portal | Flow::Oidc(_) | Flow::Admin { .. } => {
             redirect_home(if token.is_finished() { "try" } else { "add" })
         }
     })
+}
+
+fn last_setup_page(call: &Call, portal: &PortalContext, token: &OwnToken) -> Reply {
+    let address = portal.token_card(call, token).verify_url(&portal.flow);
+    portal.page(call, &before_application(portal.viewer(), &address, &portal.recovery_code_offer()))
+}
+
+async fn enter_application(call: &Call, portal: &PortalContext) -> Result<Reply, Failure> {
+    let Flow::Setup(request) = &portal.flow else { return Err(NO_SESSION) };
+    proceed(call, request, call.run_as_action(OIDC_AUDIT_ACTION, FinishSetup(request.clone())).await?).await
+}
+
+/// Returns the page at which a session continues whose newest token is set up, or is being set up.
+pub(super) fn resume_url(call: &Call, portal: &PortalContext) -> String {
+    let newest = portal.account.tokens.iter().rfind(|token| token.token_type != TokenType::Tan);
+    match (newest, &portal.flow) {
+        (Some(token), flow) if token.is_pending || matches!(flow, Flow::Setup(_)) => {
+            portal.token_card(call, token).verify_url(flow)
+        }
+        _ if portal.account.stage == SessionStage::Invited => READY.to_owned(),
+        _ => HOME.to_owned(),
+    }
 }
 
 /// Renders the setup data for a new token and prompts for its first response.
@@ -104,8 +132,7 @@ pub(crate) async fn setup_page(
     if let Some((_, EnrollmentDetail::Json(list))) = enrolled.detail.iter().find(|(name, _)| *name == "codes")
     {
         let codes: Vec<String> = serde_json::from_str(list).unwrap_or_default();
-        let next = if portal.account.stage == SessionStage::Invited { READY } else { HOME };
-        return Ok(portal.page(call, &recovery_codes(portal.viewer(), &codes, next)));
+        return Ok(portal.page(call, &recovery_codes(portal.viewer(), &codes, &resume_url(call, &portal))));
     }
     let (token, viewer) = (portal.token(enrolled.serial.as_str())?, portal.viewer());
     let mut prompt = portal.factor_form(call, token, None, problem);

@@ -5,6 +5,7 @@ use maud::{Html, html};
 use tessera_api_http::auth::session::ScopedToken;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
+use tessera_api_http::page_request::Area;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, web_page};
 use tessera_api_http::say;
@@ -33,7 +34,8 @@ use crate::selfservice::application_exit::{leave, proceed};
 use crate::selfservice::context::{PortalContext, next_url, portal_layout};
 use crate::selfservice::enroll;
 use crate::selfservice::form_error::FormError;
-use crate::selfservice::layout::{PortalPage, Viewer};
+use crate::selfservice::layout::{HOME, PortalPage, Viewer};
+use crate::selfservice::verify_token::READY;
 
 /// The next page, or why the form has to be filled in again.
 type Attempt = Result<Reply, FormError>;
@@ -71,7 +73,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         return form(&call, &flow, signed_out_notice(&call).as_ref()).await;
     }
     if !is_admin && !call.page_request.is_post {
-        return form(&call, &flow, None).await;
+        return form(&call, &flow, portal_notice(&call).as_ref()).await;
     }
     let credentials = take_credentials(&mut call.params);
     let attempt = match &flow {
@@ -97,6 +99,19 @@ fn signed_out_notice(call: &Call) -> Option<FormError> {
         return Some(FormError::SignedOutOnSubmit);
     }
     (call.page_request.was_signed_in && call.params.has("next")).then_some(FormError::SignedOut)
+}
+
+/// Tells a user who was redirected here from a page of the portal what has ended.
+fn portal_notice(call: &Call) -> Option<FormError> {
+    let had_session = call.user_cookie.is_some() && call.page_request.area == Area::Portal;
+    let page = call.params.text("next").filter(|_| had_session)?;
+    Some(match page {
+        READY => FormError::InvitationEnded,
+        _ if page.starts_with("/selfservice/try/") || page.starts_with("/selfservice/link") => {
+            FormError::SetupEnded
+        }
+        _ => FormError::SignedOut,
+    })
 }
 
 fn take_credentials(params: &mut Params) -> Credentials {
@@ -275,6 +290,7 @@ fn render(
         realm: call.params.non_empty("realm").or(default_realm).unwrap_or_default(),
         has_code_field: info.requires_mfa && info.has_code_field,
         passkey: info.passkey.as_ref(),
+        links_to_portal: matches!(flow, Flow::Admin { .. }) && !call.shared.settings.is_disabled(HOME),
         ..step
     };
     let mut content = match title {

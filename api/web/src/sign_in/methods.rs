@@ -2,6 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_core::decide::selfservice::account::OwnToken;
+use tessera_core::decide::usage::limits::UnusableReason;
 use tessera_core::record::{SessionStage, TokenType};
 
 use super::view::MfaStep;
@@ -60,19 +61,30 @@ pub(super) fn mfa_step<'a>(
         !code_tokens.iter().chain(&preferred).any(|listed| listed.row.serial == token.row.serial)
     });
     let is_about_pin = form.as_ref().is_some_and(|form| form.input.asks_for_pin());
-    let error = error.map(|error| {
-        if is_about_pin && error == FormError::WrongCode { FormError::WrongPinOrCode } else { error }
-    });
+    let is_recovery_code = matches!(code_tokens.as_slice(), [only] if only.codes_left.is_some());
+    let error = match error {
+        Some(FormError::WrongCode) if is_about_pin => Some(FormError::WrongPinOrCode),
+        Some(FormError::WrongCode) if is_recovery_code => Some(FormError::WrongRecoveryCode),
+        other => other,
+    };
     MfaStep {
         name: portal.name(),
         is_step_up: portal.account.stage == SessionStage::Complete || matches!(portal.flow, Flow::Setup(_)),
         has_invitation: portal.account.has_invitation,
+        minutes_locked: minutes_locked(call, portal),
         address,
         preferred_token: preferred.map(|token| portal.token_card(call, token)),
         factor_form: form.map(|form| FactorForm { address: address.to_owned(), ..form }),
         other_tokens: tokens.iter().map(|token| portal.token_card(call, token)).collect(),
         error,
     }
+}
+
+fn minutes_locked(call: &Call, portal: &PortalContext) -> Option<u64> {
+    let tokens = portal.account.second_factors.iter();
+    let locked = tokens.filter(|token| token.unusable_reason == Some(UnusableReason::Locked));
+    let end = locked.filter_map(|token| token.row.locked_until).min()?;
+    Some(end.seconds().saturating_sub(call.shared.node.store().now().seconds()).div_ceil(60).max(1))
 }
 
 /// Returns the usable methods, most recently used first and recovery codes last. All passkeys share a single entry.

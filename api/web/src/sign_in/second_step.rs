@@ -169,7 +169,9 @@ async fn application_page(
         has_invitation: portal.account.has_invitation,
         links_to_portal: setup.is_some_and(|setup| !setup.account.second_factors.is_empty()),
     };
-    Ok(portal.page(call, &view.no_method(&page)))
+    let mut content = view.no_method(&page);
+    content.body = html! { @if step.minutes_locked.is_some() { div.block { (step.lock_note(portal.viewer())) } } (content.body) };
+    Ok(portal.page(call, &content))
 }
 
 /// `…/waiting`: returns 204 while the sign-in's challenge is open, or the token `serial` is unpaired.

@@ -8,7 +8,7 @@ use tessera_core::decide::login::passkey::PasskeyChallenge;
 use crate::components::form::dropdown;
 use crate::components::{Icon, field, hidden_input};
 use crate::selfservice::form_error::{FormError, error_note};
-use crate::selfservice::layout::{PortalPage, Viewer, invitation_note};
+use crate::selfservice::layout::{HOME, PortalPage, Viewer, invitation_note};
 use crate::selfservice::second_factor::view::{FactorForm, passkey_errors};
 use crate::selfservice::token::view::TokenCard;
 
@@ -22,6 +22,8 @@ pub(super) struct PasswordStep<'a> {
     pub(super) has_code_field: bool,
     pub(super) passkey: Option<&'a PasskeyChallenge>,
     pub(super) error: Option<&'a FormError>,
+    /// Employees who type the public URL arrive at the administrators' form.
+    pub(super) links_to_portal: bool,
 }
 
 impl PasswordStep<'_> {
@@ -59,6 +61,9 @@ impl PasswordStep<'_> {
                     }
                 }
             }
+            @if self.links_to_portal {
+                p.else.to-portal { a href=(HOME) { (viewer.say("Not an administrator? Go to the self-service portal", "Kein Administrator? Zum Self-Service-Portal")) } }
+            }
         };
         let lead = viewer.say(
             "Set up and manage your sign-in methods.",
@@ -78,6 +83,8 @@ pub(super) struct MfaStep<'a> {
     pub(super) preferred_token: Option<TokenCard>,
     pub(super) factor_form: Option<FactorForm>,
     pub(super) has_invitation: bool,
+    /// The minutes until the first of the user's locked methods unlocks itself.
+    pub(super) minutes_locked: Option<u64>,
     pub(super) other_tokens: Vec<TokenCard>,
     pub(super) error: Option<FormError>,
 }
@@ -85,6 +92,17 @@ pub(super) struct MfaStep<'a> {
 impl MfaStep<'_> {
     pub(super) const fn has_method(&self) -> bool {
         self.preferred_token.is_some() || self.factor_form.is_some()
+    }
+
+    pub(super) fn lock_note(&self, viewer: Viewer<'_>) -> Html {
+        let text = self.minutes_locked.map(|minutes| {
+            say!(
+                viewer.language,
+                "A sign-in method is locked after too many wrong codes. You can use it again in {minutes} min.",
+                "Eine Anmeldemethode ist nach zu vielen falschen Codes gesperrt. In {minutes} Min. können Sie sie wieder verwenden."
+            )
+        });
+        html! { @if let Some(text) = text { p.note.warn role="status" { (Icon::Warning) span { (text) } } } }
     }
 
     pub(super) fn portal_links(&self, viewer: Viewer<'_>, may_resync: bool) -> Html {
@@ -107,6 +125,12 @@ impl MfaStep<'_> {
                     "Für diese Änderung ist Ihr zweiter Faktor nötig.",
                 )
                 .to_owned(),
+            false if !self.has_method() => viewer
+                .say(
+                    "Password accepted, but you also need a sign-in method that works.",
+                    "Das Passwort stimmt, aber Sie brauchen zusätzlich eine nutzbare Anmeldemethode.",
+                )
+                .to_owned(),
             false => say!(
                 viewer.language,
                 "Password accepted. One more step, {name}.",
@@ -124,6 +148,7 @@ impl MfaStep<'_> {
         let body = html! {
             div.card.form-card {
                 (error_note(viewer, self.error.as_ref()))
+                (self.lock_note(viewer))
                 @if let Some(method) = &self.preferred_token { (method_button(method, "button main wide")) }
                 @match (&self.preferred_token, &self.factor_form) {
                     (Some(_), Some(prompt)) => { p.or { span { (viewer.say("or", "oder")) } } (prompt.render(viewer, "")) }

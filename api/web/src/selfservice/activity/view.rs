@@ -2,15 +2,20 @@
 
 use maud::html;
 use tessera_api_http::language::Language;
+use tessera_core::audit::{REPLACES_TOKEN, SECOND_FACTOR_NEEDED};
 
 use crate::components::audit_event::{Event, EventKind};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 
 /// Describes a change in the portal's terms. Other events keep their audit log label.
-fn label(language: Language, kind: &EventKind) -> String {
+pub(super) fn label(language: Language, kind: &EventKind, detail: &str, info: &str) -> String {
+    if *kind == EventKind::Challenged && detail.contains(SECOND_FACTOR_NEEDED) {
+        return language.say("Password accepted", "Passwort akzeptiert").to_owned();
+    }
     let EventKind::Call { path, success, .. } = kind else { return kind.label(language) };
     let (controller, action) = path.split_once('/').unwrap_or_default();
     let (english, german) = match action.to_ascii_lowercase().as_str() {
+        _ if info.contains(REPLACES_TOKEN) => ("Sign-in method replaced", "Anmeldemethode ersetzt"),
         "init" | "assign" => ("Sign-in method added", "Anmeldemethode hinzugefügt"),
         "enroll" => ("Setup started", "Einrichtung gestartet"),
         "invite" => ("Setup link created", "Einrichtungslink erzeugt"),
@@ -35,16 +40,16 @@ fn label(language: Language, kind: &EventKind) -> String {
     }
 }
 
-/// Renders the events, newest first. Each event's `serial` holds the token's display name.
-pub(crate) fn render(viewer: Viewer<'_>, events: &[Event]) -> PortalPage {
+/// Renders the labelled events, newest first. Each event's `serial` holds the token's display name.
+pub(crate) fn render(viewer: Viewer<'_>, events: &[(String, Event)]) -> PortalPage {
     let language = viewer.language;
     let body = html! {
         ol.card.block.history {
-            @for event in events {
+            @for (label, event) in events {
                 li {
                     (event.timestamp.render_with_day(language))
                     div {
-                        (event.kind.style().badge(&label(language, &event.kind)))
+                        (event.kind.style().badge(label))
                         p.soft.small { (event.serial) @if !event.serial.is_empty() && !event.client.is_empty() { " · " } (event.client) }
                         (event.uncertainty_note(language))
                     }

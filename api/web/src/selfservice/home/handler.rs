@@ -3,14 +3,20 @@
 use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
+use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::policy::catalogue::selfservice::{DISABLE, HISTORY};
+use tessera_core::record::SessionStage;
 
 use super::view::Home;
 use crate::selfservice::context::PortalContext;
+use crate::selfservice::verify_token::resume_url;
 
 pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
-    let portal = PortalContext::open(&call).await?;
+    let portal = PortalContext::open_at_stage(&call, SessionStage::Invited).await?;
+    // The logo and the help page lead here, also in the middle of an invitation.
+    if portal.account.stage == SessionStage::Invited {
+        return Ok(see_other(&resume_url(&call, &portal)));
+    }
     let instructions = portal.instructions(&call).await?;
     let has_enrolled = call.params.text("did") == Some("add");
     let next_steps = html! { (instructions) @if has_enrolled { (portal.recovery_code_offer()) } };

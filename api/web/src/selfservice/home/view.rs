@@ -70,6 +70,10 @@ impl Home<'_> {
                 say!(language, "You cannot sign in at the moment, {name}", "Sie können sich im Moment nicht anmelden"),
                 viewer.say("None of your sign-in methods is available. If the options below don’t help, contact your help desk.", "Keine Ihrer Anmeldemethoden ist verfügbar. Wenn hier nichts hilft, wenden Sie sich an Ihren Helpdesk."),
             ),
+            _ if self.has_lost_phone() => (
+                say!(language, "Replace your lost phone, {name}", "Ersetzen Sie Ihr verlorenes Handy"),
+                viewer.say("Set up a new one, or delete the methods that you reported as lost.", "Richten Sie ein neues ein oder löschen Sie die als verloren gemeldeten Methoden."),
+            ),
             1 => (
                 say!(language, "You have one sign-in method, {name}", "Sie haben nur eine Anmeldemethode"),
                 match self.enrollable_types {
@@ -85,6 +89,10 @@ impl Home<'_> {
                 ),
             ),
         }
+    }
+
+    fn has_lost_phone(&self) -> bool {
+        self.phones.iter().any(|method| method.state == State::Lost)
     }
 
     fn few_codes_left_warning(&self, viewer: Viewer<'_>) -> Html {

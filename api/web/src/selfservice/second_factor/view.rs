@@ -140,6 +140,7 @@ impl FactorForm {
                     (hidden_input("attestationResponse", "")) (passkey_errors(viewer))
                     (wide_button(viewer.say("Create passkey", "Passkey anlegen")))
                 }
+                FactorInput::Challenge if self.completes_enrollment => (wide_button(viewer.say("Continue", "Weiter"))),
                 FactorInput::Challenge => (wide_button(viewer.say("Send request", "Anfrage senden"))),
             }
         }

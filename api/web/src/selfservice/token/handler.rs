@@ -69,7 +69,6 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
         "reset" => Some(("reset", Change::Reset)),
         "enable" => Some(("enable", Change::Enable)),
         "disable" => Some(("disable", Change::Disable)),
-        "block" => Some(("disable", Change::Block)),
         "unassign" => Some(("unassign", Change::Unassign(None))),
         "delete" => Some(("delete", Change::Delete)),
         _ => None,

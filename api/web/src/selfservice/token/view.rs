@@ -5,6 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::components::form::url_encode;
+use crate::components::status::StatusStyle;
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Timestamp, field};
 use crate::flow::Flow;
@@ -60,6 +61,13 @@ impl TokenCard {
         if self.description.is_empty() { label.to_owned() } else { format!("{label} ({name})") }
     }
 
+    fn badge(&self, language: Language) -> Html {
+        match self.codes_left {
+            Some(0) => StatusStyle::Error.badge(&language.say("Used up", "Aufgebraucht")),
+            _ => self.state.render(language),
+        }
+    }
+
     pub(crate) fn list_item(&self, viewer: Viewer<'_>, buttons: &Html) -> Html {
         let language = viewer.language;
         html! {
@@ -74,7 +82,7 @@ impl TokenCard {
                         @else if self.description.is_empty() { span { (self.serial) } " " }
                         @if let Some(used) = &self.last_used { span { (viewer.say("last used ", "zuletzt benutzt ")) (used.render_inline(language)) } }
                     }
-                    @if self.state != State::Ready { p { (self.state.render(language)) } }
+                    @if self.state != State::Ready { p { (self.badge(language)) } }
                 }
                 div.buttons { (buttons) }
             }
@@ -84,10 +92,11 @@ impl TokenCard {
     /// Renders the page that tests the token or completes its setup, without showing the seed again.
     pub(crate) fn verify_page(&self, viewer: Viewer<'_>, prompt: &FactorForm, may_renew: bool) -> PortalPage {
         let body = html! {
-            div.card.form-card { (prompt.render(viewer, "main")) }
+            div.card.form-card data-address=(prompt.address) { (prompt.render(viewer, "main")) }
             @if may_renew {
                 div.else { (viewer.form(&prompt.address, "renew", "", &html! { button.plain.link { (viewer.say("Start over", "Von vorn beginnen")) } })) }
             }
+            (viewer.other_method_link())
         };
         let title = if prompt.completes_enrollment {
             viewer.say("Finish setting up", "Einrichtung abschließen")
@@ -119,7 +128,7 @@ impl TokenPage<'_> {
         let body = html! {
             div.block.question {
                 (error_note(viewer, self.error))
-                p { (method.state.render(viewer.language)) }
+                p { (method.badge(viewer.language)) }
                 @if is_allowed("rename") {
                     (viewer.form(&address, "rename", "card form-card", &html! {
                         (field("description", "Name", viewer.say("For example: Work phone", "Zum Beispiel: Diensthandy"), None,

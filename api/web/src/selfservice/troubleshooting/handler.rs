@@ -1,16 +1,19 @@
 //! Handlers for the troubleshooting pages under `/selfservice`: `lost`, `moved`, `refused` and `pin`.
 
+use http::header::ORIGIN;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
+use tessera_core::decide::selfservice::change_token::{BlockTokens, Change, ChangeToken};
 use tessera_core::decide::selfservice::verify_factor::responds_out_of_band;
 use tessera_core::policy::catalogue::selfservice::{DISABLE, RESYNC};
 use tessera_core::record::{SessionStage, TokenType};
 
 use super::view;
 use crate::components::Icon;
+use crate::components::form::url_encode;
+use crate::components::token::State;
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use crate::selfservice::form_error::FormError;
 use crate::selfservice::second_factor::handler::can_drift;
@@ -35,13 +38,44 @@ impl PortalContext {
     }
 }
 
-/// `GET /selfservice/lost`.
-pub(crate) async fn handle_lost_token(call: Call) -> Result<Reply, Failure> {
+/// Returns the methods whose checkboxes the request has set.
+fn selected<'m>(call: &Call, methods: &'m [TokenCard]) -> Vec<&'m TokenCard> {
+    methods.iter().filter(|method| call.params.has(&view::checkbox_name(method))).collect()
+}
+
+fn serials(methods: &[&TokenCard]) -> Vec<String> {
+    methods.iter().map(|method| method.serial.clone()).collect()
+}
+
+/// `ANY /selfservice/lost`: asks what was on the phone, blocks it, and offers the replacement.
+pub(crate) async fn lost_phone(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
     require_allowed(portal.account.is_permitted(&DISABLE))?;
     let mut methods = portal.token_cards(&call, &|token| token.row.active);
-    methods.sort_by_key(|method| method.kind().icon != Icon::Phone);
-    Ok(portal.page(&call, &view::lost_phone_page(portal.viewer(), &methods)))
+    methods.sort_by_key(|method| !view::may_be_on_phone(method));
+    let (is_submitted, chosen) = (form_action(&call) == "block", selected(&call, &methods));
+    if is_submitted && !chosen.is_empty() {
+        call.run_in_session("disable", BlockTokens(serials(&chosen))).await?;
+        return Ok(see_other("/selfservice/lost?done=true"));
+    }
+    let lost = portal.token_cards(&call, &|token| token.row.is_lost());
+    // A form that is sent twice finds its methods blocked.
+    let is_done = call.params.is_set("done") || !selected(&call, &lost).is_empty();
+    if lost.is_empty() || !(is_done || methods.is_empty()) {
+        let error = is_submitted.then_some(&FormError::NothingSelected);
+        return Ok(portal.page(&call, &view::lost_phone_page(portal.viewer(), &methods, error)));
+    }
+    let account = &portal.account;
+    let may_change = !account.needs_step_up || account.second_factors.iter().any(OwnToken::is_usable);
+    let mut replaceable = portal.phone_methods(&call);
+    replaceable.retain(|method| may_change && method.state == State::Lost);
+    let page = view::Blocked {
+        lost: &lost,
+        remaining: &methods,
+        replaceable: &replaceable,
+        may_add: may_change && !portal.enrollable_types().is_empty(),
+    };
+    Ok(portal.page(&call, &page.render(portal.viewer())))
 }
 
 /// `ANY /selfservice/moved`: asks what was on the old phone, and replaces it.
@@ -50,17 +84,32 @@ pub(crate) async fn new_phone(mut call: Call) -> Result<Reply, Failure> {
     let methods = portal.phone_methods(&call);
     require_allowed(!methods.is_empty())?;
     portal.require_recent_mfa()?;
-    let is_submitted = form_action(&call) == "begin";
-    let chosen: Vec<&TokenCard> = methods
-        .iter()
-        .filter(|method| is_submitted && call.params.has(&view::checkbox_name(method)))
-        .collect();
-    if let Some(first) = chosen.first() {
-        let serials = chosen.iter().map(|method| method.serial.clone()).collect();
-        return enroll::handler::begin(&mut call, first.token_type, serials).await;
-    }
-    let error = is_submitted.then_some(&FormError::NothingSelected);
-    Ok(portal.page(&call, &view::new_phone_page(portal.viewer(), &methods, error)))
+    let (action, chosen) = (form_action(&call), selected(&call, &methods));
+    let content = match (chosen.first(), action.as_str()) {
+        // An app reaches the new phone through its QR code, but a passkey stays on the device that shows this page.
+        (Some(first), "begin" | "") if first.token_type == TokenType::Fido2.name() => {
+            let address = (action == "begin").then(|| hand_over_url(&call, &chosen));
+            view::passkey_page(portal.viewer(), &chosen, address.as_deref())
+        }
+        (Some(first), "begin" | "here") => {
+            return enroll::handler::begin(&mut call, first.token_type, serials(&chosen)).await;
+        }
+        _ => view::new_phone_page(
+            portal.viewer(),
+            &methods,
+            (!action.is_empty()).then_some(&FormError::NothingSelected),
+        ),
+    };
+    Ok(portal.page(&call, &content))
+}
+
+/// Returns the address at which the new phone continues. It holds no secret, so that phone has to sign in itself.
+fn hand_over_url(call: &Call, chosen: &[&TokenCard]) -> String {
+    let configuration = call.shared.node.configuration();
+    let origin = call.headers.get(ORIGIN).and_then(|origin| origin.to_str().ok());
+    let base = configuration.settings.selfservice_base_url().or(origin).unwrap_or_default();
+    let fields = chosen.iter().map(|method| format!("{}=true", url_encode(&view::checkbox_name(method))));
+    format!("{base}/selfservice/moved?{}", fields.collect::<Vec<_>>().join("&"))
 }
 
 /// `ANY /selfservice/refused`.

@@ -1,11 +1,12 @@
 //! Renders the pages for a lost phone, a new phone and resync.
 
-use maud::html;
+use maud::{Html, html};
+use tessera_api_http::reply::svg_uri;
 use tessera_core::record::TokenType;
 
-use crate::components::field;
 use crate::components::form::url_encode;
 use crate::components::token::State;
+use crate::components::{Icon, field, hidden_input};
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 use crate::selfservice::token::view::TokenCard;
@@ -14,26 +15,116 @@ pub(crate) fn replacement_url(method: &TokenCard) -> String {
     format!("/selfservice/new/{}?replaces={}", method.token_type, url_encode(&method.serial))
 }
 
-pub(crate) fn lost_phone_page(viewer: Viewer<'_>, methods: &[TokenCard]) -> PortalPage {
-    let (verb, is_single) = (viewer.say("Disable", "Deaktivieren"), methods.len() == 1);
-    let block = |method: &TokenCard| {
-        let button = html! { button.button.main[is_single] aria-label={ (verb) ": " (method.name(viewer.language)) } { (verb) } };
-        viewer.form(&method.url(), "block", "", &button)
-    };
-    let body = html! {
-        @if !methods.is_empty() { ul.card.block { @for method in methods { (method.list_item(viewer, &block(method))) } } }
-        p.soft.small.after {
-            (viewer.say("To set up a replacement, use another sign-in method or contact ", "Um einen Ersatz einzurichten, nutzen Sie eine andere Anmeldemethode oder kontaktieren Sie "))
-            a href="/selfservice/help" { (viewer.say("your help desk", "Ihren Helpdesk")) } "."
-        }
+/// An app cannot always be told from a hardware token, and the worse mistake is to leave a lost phone working.
+pub(super) fn may_be_on_phone(method: &TokenCard) -> bool {
+    matches!(method.kind().icon, Icon::Phone | Icon::Message | Icon::Fingerprint)
+        || [TokenType::Totp, TokenType::Hmac].iter().any(|known| known.name() == method.token_type)
+}
+
+fn checkbox(viewer: Viewer<'_>, method: &TokenCard, is_checked: bool) -> Html {
+    html! { label.tick { input.toggle type="checkbox" name=(checkbox_name(method)) value="true" checked[is_checked] aria-label=(method.name(viewer.language)); } }
+}
+
+fn method_list<'m>(viewer: Viewer<'_>, methods: impl IntoIterator<Item = &'m TokenCard>) -> Html {
+    html! { ul.card { @for method in methods { (method.list_item(viewer, &html! {})) } } }
+}
+
+/// Renders a button that sends these methods to `/selfservice/moved`.
+fn replace_button<'m>(
+    viewer: Viewer<'_>,
+    methods: impl IntoIterator<Item = &'m TokenCard>,
+    action: &str,
+    button: &Html,
+) -> Html {
+    let content =
+        html! { @for method in methods { (hidden_input(&checkbox_name(method), "true")) } (button) };
+    viewer.form("/selfservice/moved", action, "after", &content)
+}
+
+pub(super) fn lost_phone_page(
+    viewer: Viewer<'_>,
+    methods: &[TokenCard],
+    error: Option<&FormError>,
+) -> PortalPage {
+    let content = html! {
+        (error_note(viewer, error))
+        ul.card { @for method in methods { (method.list_item(viewer, &checkbox(viewer, method, error.is_none() && may_be_on_phone(method)))) } }
+        div.buttons { button.button.main { (viewer.say("Disable the selected methods", "Auswahl deaktivieren")) } }
     };
     let lead = viewer.say(
-        "No one will be able to sign in with it, and you will be signed out of this portal on all other devices.",
-        "Danach kann sich niemand mehr damit anmelden, und Sie werden auf allen anderen Geräten vom Portal abgemeldet.",
+        "Clear any method that is on a device you still have. The selected ones will stop working, and you will be \
+         signed out on all other devices.",
+        "Wählen Sie die Methoden ab, die auf einem Gerät liegen, das Sie noch haben. Die ausgewählten funktionieren \
+         danach nicht mehr, und Sie werden auf allen anderen Geräten abgemeldet.",
     );
     PortalPage::new(
         Layout::Task,
-        viewer.say("Disable a lost device", "Verlorenes Gerät deaktivieren"),
+        viewer.say("What was on the lost phone?", "Was war auf dem verlorenen Handy?"),
+        lead,
+        viewer.form("/selfservice/lost", "block", "block question", &content),
+    )
+}
+
+/// The page that follows the report of a lost phone.
+pub(super) struct Blocked<'a> {
+    pub(super) lost: &'a [TokenCard],
+    /// The methods that are still enabled.
+    pub(super) remaining: &'a [TokenCard],
+    /// The lost methods that the user can replace.
+    pub(super) replaceable: &'a [TokenCard],
+    pub(super) may_add: bool,
+}
+
+impl Blocked<'_> {
+    pub(super) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
+        let label = viewer.say("Set up a replacement", "Ersatz einrichten");
+        let body = html! {
+            div.block { (method_list(viewer, self.lost)) }
+            @if !self.replaceable.is_empty() {
+                (replace_button(viewer, self.replaceable, "begin", &html! { button.button.main { (label) } }))
+            } @else if self.may_add {
+                p.after { a.button.main href="/selfservice/new" { (label) } }
+            } @else {
+                p.after { a.button.main.wide href="/selfservice/help" { (viewer.say("Ask the help desk for a replacement", "Helpdesk um Ersatz bitten")) } }
+            }
+            @if !self.remaining.is_empty() {
+                section.block {
+                    h2 { (viewer.say("Still enabled", "Weiterhin aktiv")) }
+                    (method_list(viewer, self.remaining))
+                    p.after { a href="/selfservice/lost" { (viewer.say("One of these was on the phone too", "Eine davon war auch auf dem Handy")) } }
+                }
+            }
+        };
+        let lead = viewer
+            .say("No one can sign in with these methods.", "Mit diesen Methoden kann sich niemand anmelden.");
+        PortalPage::new(Layout::Task, viewer.say("Disabled as lost", "Als verloren deaktiviert"), lead, body)
+    }
+}
+
+/// Asks for a passkey to be made on the new phone. `hand_over` leads there, and is `None` once it has been followed.
+pub(super) fn passkey_page(viewer: Viewer<'_>, old: &[&TokenCard], hand_over: Option<&str>) -> PortalPage {
+    let button = html! { button.button.wide.main[hand_over.is_none()] { (viewer.say("This is my new phone: create the passkey", "Dies ist mein neues Handy: Passkey anlegen")) } };
+    let body = html! {
+        @if let Some(address) = hand_over {
+            div.card.form-card {
+                p { (viewer.say("Scan this with the new phone’s camera, or open the address there, and sign in.", "Scannen Sie das mit der Kamera des neuen Handys oder öffnen Sie dort die Adresse, und melden Sie sich an.")) }
+                img.qr src=(svg_uri(address)) alt=(viewer.say("QR code", "QR-Code"));
+                p.code.small #hand-over { (address) }
+            }
+        }
+        (replace_button(viewer, old.iter().copied(), "here", &button))
+        section.block {
+            h2 { (viewer.say("Deleted once the new passkey works", "Wird gelöscht, sobald der neue Passkey funktioniert")) }
+            (method_list(viewer, old.iter().copied()))
+        }
+    };
+    let lead = viewer.say(
+        "A passkey stays on the device that creates it, so create it on the new phone.",
+        "Ein Passkey bleibt auf dem Gerät, das ihn anlegt. Legen Sie ihn deshalb auf dem neuen Handy an.",
+    );
+    PortalPage::new(
+        Layout::Task,
+        viewer.say("Continue on your new phone", "Fahren Sie auf dem neuen Handy fort"),
         lead,
         body,
     )
@@ -50,13 +141,14 @@ pub(super) fn new_phone_page(
 ) -> PortalPage {
     let is_passkey = |method: &&TokenCard| method.token_type == TokenType::Fido2.name();
     let apps = methods.iter().filter(|method| !is_passkey(method)).count();
-    let checkbox = |method: &TokenCard| {
-        let is_checked = error.is_none() && apps == 1 && !is_passkey(&method);
-        html! { label.tick { input.toggle type="checkbox" name=(checkbox_name(method)) value="true" checked[is_checked] aria-label=(method.name(viewer.language)); } }
+    let has_lost = methods.iter().any(|method| method.state == State::Lost);
+    let is_checked = |method: &TokenCard| match has_lost {
+        true => method.state == State::Lost,
+        false => methods.len() == 1 || (apps == 1 && !is_passkey(&method)),
     };
     let content = html! {
         (error_note(viewer, error))
-        ul.card { @for method in methods { (method.list_item(viewer, &checkbox(method))) } }
+        ul.card { @for method in methods { (method.list_item(viewer, &checkbox(viewer, method, error.is_none() && is_checked(method)))) } }
         @if apps < methods.len() {
             p.soft.small { (viewer.say(
                 "Select a passkey unless it is on another device. You can add a new one afterwards.",
