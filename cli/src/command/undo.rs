@@ -42,7 +42,8 @@ pub(crate) enum Undo {
     /// operation first.
     ///
     /// A token stays disabled if an earlier operation had disabled it (`already_disabled`), or if all of its owner's
-    /// tokens were later disabled or removed (`owner_blocked`).
+    /// tokens were later disabled or removed (`owner_blocked`). If it had been deleted or moved, it counts as
+    /// restored, with a warning.
     ///
     /// A token is also skipped if you lack a permission (`not_allowed`), its owner has more permissions than you
     /// (`protected_account`), `maxtoken` or `tokencount` would be exceeded (`token_limit`) or cannot be checked

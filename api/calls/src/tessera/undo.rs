@@ -42,7 +42,7 @@ struct UndoOperation<'a> {
 struct UndoBatch<'a> {
     restored: Vec<RestoredToken<'a>>,
     skipped: Vec<SkippedToken<'a>>,
-    /// The invitations that stay revoked. They do not count as changes.
+    /// The restored tokens that stay disabled, and the invitations that stay revoked, which do not count as changes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<SkippedToken<'a>>,
     /// If there are more tokens, the value of `after` for the next call.
@@ -118,16 +118,13 @@ pub(crate) async fn restore(call: Call) -> Result<Reply, Failure> {
     let mut value = UndoBatch { next: batch.next.as_ref().map(Serial::as_str), ..UndoBatch::default() };
     for token in &batch.tokens {
         let serial = token.serial.as_str();
-        match token.skipped {
-            None => value.restored.push(RestoredToken { serial, owner: &token.owner }),
-            Some(reason) => {
-                let list = if reason == SkipReason::InvitationRevoked {
-                    &mut value.warnings
-                } else {
-                    &mut value.skipped
-                };
-                list.push(SkippedToken { serial, code: reason.code(), reason: reason.to_string() });
-            }
+        if token.is_restored {
+            value.restored.push(RestoredToken { serial, owner: &token.owner });
+        }
+        if let Some(reason) = token.skipped {
+            let is_warning = token.is_restored || reason == SkipReason::InvitationRevoked;
+            let list = if is_warning { &mut value.warnings } else { &mut value.skipped };
+            list.push(SkippedToken { serial, code: reason.code(), reason: reason.to_string() });
         }
     }
     Ok(reply::value(value))

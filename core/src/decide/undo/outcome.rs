@@ -9,6 +9,8 @@ pub struct TokenOutcome {
     pub owner: String,
     /// `None` if all of the selected changes were undone.
     pub skipped: Option<SkipReason>,
+    /// Whether the token is back. If so, `skipped` says why it is still disabled.
+    pub is_restored: bool,
 }
 
 /// Why a change was not undone.

@@ -77,7 +77,7 @@ impl Request for RestoreTokens {
             tokens.extend(self.restore_token(cx, &mut eligibility, serial, &logins)?);
         }
         let count = |reason| tokens.iter().filter(|token| token.skipped == reason).count();
-        let restored = count(None);
+        let restored = tokens.iter().filter(|token| token.is_restored).count();
         let skipped = tokens.len() - restored - count(Some(SkipReason::InvitationRevoked));
         cx.note(&format!("{restored} restored, {skipped} skipped"));
         cx.audit.success = restored > 0;
@@ -119,7 +119,7 @@ impl RestoreTokens {
     ) -> Result<Option<TokenOutcome>, Stop> {
         // A serial alone means the last change. The one before may have disabled the token for a good reason.
         let is_single_step = self.filter.operation.is_none() && self.filter.since.is_none();
-        let mut entries = entries_of(cx, serial);
+        let (mut entries, before) = (entries_of(cx, serial), cx.view.token(serial));
         let (mut outcome, mut obstacle, mut is_blocked) = (None, None, false);
         while let Some(entry) = entries.pop() {
             if entry.status == UndoStatus::Superseded {
@@ -140,7 +140,13 @@ impl RestoreTokens {
                 .or(is_blocked.then_some(SkipReason::OwnerBlocked))
                 .or(was_disabled.then_some(SkipReason::AlreadyDisabled));
             let owner = entry.token.owner.as_ref().and_then(|owner| logins.get(owner)).cloned();
-            let result = TokenOutcome { serial: serial.clone(), owner: owner.unwrap_or_default(), skipped };
+            let is_restored = skipped.is_none() || (obstacle.is_none() && cx.view.token(serial) != before);
+            let result = TokenOutcome {
+                serial: serial.clone(),
+                owner: owner.unwrap_or_default(),
+                skipped,
+                is_restored,
+            };
             cx.rows.push(AuditRowV1 { success: obstacle.is_none(), ..audit_row(&entry, &result) });
             outcome = Some(result);
             if obstacle.is_some() || is_single_step {

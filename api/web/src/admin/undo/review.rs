@@ -64,27 +64,26 @@ pub(super) struct Report {
     restored: u64,
     skipped: u64,
     revoked_invitations: u64,
-    first_skipped: Vec<TokenOutcome>,
+    /// The first tokens that were skipped or are still disabled.
+    first_remarks: Vec<TokenOutcome>,
 }
 
 impl Report {
     pub(super) fn add(&mut self, tokens: Vec<TokenOutcome>) {
         for token in tokens {
-            if token.skipped.is_none() {
-                self.restored += 1;
-            } else {
-                self.skipped += 1;
-                self.revoked_invitations += u64::from(token.skipped == Some(SkipReason::InvitationRevoked));
-                self.first_skipped.push(token);
+            *(if token.is_restored { &mut self.restored } else { &mut self.skipped }) += 1;
+            self.revoked_invitations += u64::from(token.skipped == Some(SkipReason::InvitationRevoked));
+            if token.skipped.is_some() {
+                self.first_remarks.push(token);
             }
         }
-        self.first_skipped.truncate(LISTED_TOKENS_MAX);
+        self.first_remarks.truncate(LISTED_TOKENS_MAX);
     }
 
     pub(super) fn render(&self, language: Language, heading: &str) -> Html {
         let [restored, skipped] = [self.restored, self.skipped].map(|count| token_count(language, count));
         let note = Note {
-            tone: if self.skipped == 0 { Tone::Success } else { Tone::Warn },
+            tone: if self.first_remarks.is_empty() { Tone::Success } else { Tone::Warn },
             title: &say!(language, "{restored} restored", "{restored} wiederhergestellt"),
             text: "",
             buttons: Some(button("", "/manage/tokens", None, language.say("View tokens", "Token anzeigen"))),
@@ -92,9 +91,9 @@ impl Report {
         let content = html! {
             (note.inline())
             @if self.revoked_invitations > 0 { (invitations_note(language, self.revoked_invitations)) }
-            @if self.skipped > 0 {
-                h2 { (say!(language, "{skipped} skipped", "{skipped} übersprungen")) }
-                (token_list(language, &self.first_skipped))
+            @if self.skipped > 0 { h2 { (say!(language, "{skipped} skipped", "{skipped} übersprungen")) } }
+            @if !self.first_remarks.is_empty() {
+                (token_list(language, &self.first_remarks))
                 p.soft { (language.say("The audit log lists every token.", "Das Audit-Log führt jedes Token auf.")) }
             }
         };
