@@ -104,9 +104,11 @@ test("the cluster page reports loss of quorum", async () => {
   const { page } = await openPage(await createContext(browser, { cookies: cluster.cookies }));
   const admin = new Administrator(page);
   const [survivor, ...dead] = cluster.nodes;
+  await page.goto(`${survivor.http}/manage/cluster`);
   for (const node of dead) await cluster.kill(node);
   await page.goto(`${survivor.http}/manage/cluster`);
   await admin.expectText("No quorum. This node cannot process logins");
+  assert.equal(await page.getByText("No quorum", { exact: true }).count(), 1, "the sidebar agrees");
   await Promise.all(dead.map((node) => cluster.restart(node)));
   await page.goto(`${survivor.http}/manage/cluster`);
   await admin.expectText("Tolerates 1 failure");

@@ -71,6 +71,12 @@ impl DoctorCache {
         Ok(findings)
     }
 
+    /// Makes the next page run the checks again.
+    pub fn expire(&self) {
+        let mut last = self.lock_last_run();
+        (last.started, last.finished) = (None, None);
+    }
+
     fn start_if_due(&self, revision: Revision) -> bool {
         let mut last = self.lock_last_run();
         let is_due = last.started.is_none_or(|(at, seen)| seen != revision || at.elapsed() > CACHE_TTL);

@@ -46,7 +46,7 @@ impl AdminContext {
         // safe because local state is at least as recent as the state used to validate the session.
         let rights = call.shared.node.rights_of(&call.caller).await?.map_err(Failure::Unaudited)?;
         let health = match rights.has_right_in_any_realm("cluster/read") {
-            true => Some(call.shared.extension::<HealthCache>().health(&call.shared.node).await),
+            true => Some(call.shared.extension::<HealthCache>().health(call).await),
             false => None,
         };
         let serious_findings = match rights.has_right_in_any_realm("system/read") {

@@ -6,7 +6,9 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use tessera_node::Node;
+use tessera_api_http::call::Call;
+use tessera_api_ops::doctor::cache::DoctorCache;
+use tessera_node::Members;
 
 use crate::layout::Health;
 
@@ -25,17 +27,19 @@ struct CacheEntry {
 
 impl HealthCache {
     /// Returns the cached health. Waits only if there is no recent result.
-    pub(crate) async fn health(&self, node: &Node) -> Health {
+    pub(crate) async fn health(&self, call: &Call) -> Health {
         let (cached, is_stale) = self.check_cache(Instant::now());
+        let (cache, node, doctor) =
+            (self.clone(), call.shared.node.clone(), call.shared.extension::<DoctorCache>());
+        let refresh = async move { cache.store(&node.members().await, &doctor) };
         match cached {
             Some(health) => {
                 if is_stale {
-                    let (cache, node) = (self.clone(), node.clone());
-                    tokio::spawn(async move { cache.refresh(&node).await });
+                    tokio::spawn(refresh);
                 }
                 health
             }
-            None => self.refresh(node).await,
+            None => refresh.await,
         }
     }
 
@@ -48,8 +52,8 @@ impl HealthCache {
         (last.health.filter(|(at, _)| now - *at <= MAX_AGE).map(|(_, health)| health), is_stale)
     }
 
-    async fn refresh(&self, node: &Node) -> Health {
-        let members = node.members().await;
+    /// Remembers what the nodes have just said. If that differs, the doctor's findings are out of date too.
+    pub(crate) fn store(&self, members: &Members, doctor: &DoctorCache) -> Health {
         let has_warnings = |status| !tessera_node::warnings(status).is_empty();
         let health = Health {
             nodes: members.nodes.len(),
@@ -58,7 +62,11 @@ impl HealthCache {
             has_warnings: !members.findings.is_empty()
                 || members.nodes.iter().any(|(status, _)| has_warnings(status)),
         };
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).health = Some((Instant::now(), health));
+        let last =
+            self.0.lock().unwrap_or_else(PoisonError::into_inner).health.replace((Instant::now(), health));
+        if last.is_some_and(|(_, last)| last != health) {
+            doctor.expire();
+        }
         health
     }
 }

@@ -7,6 +7,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::cluster;
+use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_core::record::IndexKey;
 use tessera_core::state::StateRead as _;
 
@@ -17,6 +18,7 @@ use super::page::{ClusterPermissions, PAGE};
 use super::view::ClusterPage;
 use super::{backup, integrity};
 use crate::admin::context::AdminContext;
+use crate::admin::health_cache::HealthCache;
 use crate::components::Tone;
 use crate::layout::{Notice, Section};
 
@@ -36,8 +38,12 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
-    let ctx = AdminContext::open(call, Section::Cluster).await?;
     let cluster_view = ClusterView::fetch(&call.shared.node).await;
+    // This comes first, so that the sidebar agrees with the page.
+    call.shared
+        .extension::<HealthCache>()
+        .store(&cluster_view.members, &call.shared.extension::<DoctorCache>());
+    let ctx = AdminContext::open(call, Section::Cluster).await?;
     let has_quorum = cluster_view.members.failure_tolerance.is_some();
     let is_allowed = |right: &str| has_quorum && ctx.has_right(right);
     // The integrity panel is the slowest to compute, so automatic refreshes skip it.
