@@ -134,8 +134,8 @@ impl Checklist<'_> {
             Section::Cluster.url(),
             language.say("Create a backup", "Sicherung erstellen"),
             language.say(
-                "Run “tessera backup create”, which also verifies it.",
-                "„tessera backup create“ erstellt und prüft sie.",
+                "Run “tessera backup create”. A download in the browser does not count, because it is not verified.",
+                "Führen Sie „tessera backup create“ aus. Ein Download im Browser zählt nicht, weil er ungeprüft ist.",
             ),
         ));
         steps

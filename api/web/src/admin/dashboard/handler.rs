@@ -136,8 +136,12 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
     let configuration = node.configuration();
     let is_hidden = configuration.settings.hides_checklist();
     let stats = logins.and_then(|logins| logins.stats.ready());
+    let session = call.caller.session.as_ref()?;
+    let mut progress = SetupProgress::load(&*node.store().view(), &configuration, &session.owner);
+    // The token may be that of the same person in another resolver.
+    progress.has_admin_token |= session.token.is_some();
     (ctx.has_right("system/write") && !is_hidden).then(|| Checklist {
-        progress: SetupProgress::load(&*node.store().view(), &configuration),
+        progress,
         has_accepted_login: stats.map(LoginStats::has_accepted_login),
         test_url: configuration.all_applications().min_by_key(|one| one.record.is_linotp()).map_or_else(
             || Section::Applications.url().to_owned(),
