@@ -48,7 +48,7 @@ test("assign, edit, resync, unassign and delete a token", async () => {
   await admin.press("Assign$");
   await admin.expectText("KEY1 assigned");
   await openAndPress("/manage/tokens/KEY1", "Edit");
-  await admin.expectText("Hardware token · KEY1");
+  await admin.expectText("OTP token · KEY1");
   await admin.fill("Description", "<b>Bob’s</b> key");
   await admin.press("Save");
   await admin.expectText("KEY1 changed");

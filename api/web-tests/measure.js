@@ -11,7 +11,7 @@ const serial = (number) => `FT${1_000_000 + number}`;
 /** Maps each page to a function that returns the URL of its nth request. */
 const PAGES = {
   "tokens, all": () => "/manage/tokens",
-  "unassigned tokens": () => "/manage/tokens?show=stock",
+  "unassigned tokens": () => "/manage/tokens?show=unassigned",
   "search by partial serial": (n) => `/manage/tokens?q=FT10${10 + (n % 90)}`,
   "search by user": (n) => `/manage/tokens?q=Name${17 + n * 50}`,
   "user details": (n) => `/manage/users/office/${login(n * 7)}`,

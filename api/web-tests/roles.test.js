@@ -124,4 +124,12 @@ test("an LDAP group gets a role, and the help desk cannot take over its members"
   await helen.page.goto(`${site}/manage/tokens/new?user=olga@corp`);
   await helen.press("Send a link instead");
   await helen.expectText("permissions that you lack");
+  for (const [login, buttons] of [["paul", 1], ["olga", 0]]) {
+    await cluster.call("/admin/init", { type: "hmac", genkey: 1, serial: `KEY-${login}`, user: login, realm: "corp" });
+    for (const path of [`users/corp/${login}`, `tokens/KEY-${login}`]) {
+      await helen.page.goto(`${site}/manage/${path}`);
+      assert.equal(await helen.page.getByRole("link", { name: /^(Lost phone|Report lost)/ }).count(), buttons, path);
+      assert.equal(await helen.page.getByText("you cannot change their tokens").count(), 1 - buttons, path);
+    }
+  }
 });

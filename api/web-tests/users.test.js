@@ -76,6 +76,7 @@ test("a nested group is invited and reminded, and its links are revoked", async 
   await page.getByLabel("Group").fill("vpn");
   await admin.press("Invite all \\(3\\)");
   await admin.expectText("Enrollment links need a public URL");
+  assert.equal(await page.getByLabel("Group").inputValue(), "vpn");
   await cluster.call("/system/setConfig", { "selfservice.url": site });
   await page.reload();
   await admin.fill("Emails per minute", "600");
@@ -132,4 +133,12 @@ test("the token list finds the tokens of a user who has left", async () => {
   await admin.expectText("1 disabled, 0 deleted");
   const { data } = await cluster.call("/admin/show", { serial: "T-*" });
   assert.deepEqual(data.filter((token) => token["LinOtp.Isactive"]).map((token) => token["User.username"]), ["stays"]);
+});
+
+test("invitations start in a realm that has matching users", async () => {
+  await cluster.call("/system/setDefaultRealm", { realm: "temps" });
+  await page.goto(`${site}/manage/users?group=vpn`);
+  await admin.press("Invite all");
+  await admin.expectText("View or filter");
+  assert.match(await page.locator(".chip[aria-current]").innerText(), /^(branch|office)$/);
 });

@@ -35,7 +35,7 @@ impl UserFilter {
 pub struct UserStatusQuery {
     /// The users to list.
     pub filter: UserFilter,
-    /// `not_enrolled`, `invited`, `enrolled`, `locked` or `disabled`.
+    /// `not_enrolled`, `invited`, `enrolled`, `locked`, `disabled` or `blocked`.
     pub status: Option<String>,
     /// The number of users to skip.
     pub offset: usize,

@@ -32,6 +32,8 @@ pub struct ShowRequest {
     pub page_size: Option<u64>,
     /// Owner attributes to include in each row. They appear as `User.<name>` in [`TokenRow::extra`].
     pub user_fields: Vec<String>,
+    /// Asks for [`TokenRow::state`].
+    pub with_state: bool,
 }
 
 /// One page of a token list.
@@ -156,6 +158,12 @@ impl ShowRequest {
 }
 
 impl TokenRow {
+    /// Returns the state that the admin UI shows, such as `ready` or `locked`, if it was requested. LinOTP reports none.
+    #[must_use]
+    pub fn state(&self) -> Option<&str> {
+        self.extra.get("state")?.as_str()
+    }
+
     /// Returns the time at which the token unlocks automatically, as an RFC 1123 date. Returns `None` if the
     /// token is not locked, or stays locked until its fail counter is reset.
     #[must_use]
@@ -239,6 +247,7 @@ impl Client {
             ("page", page.as_deref()),
             ("pagesize", page_size.as_deref()),
             ("user_fields", (!fields.is_empty()).then_some(fields.as_str())),
+            ("state", request.with_state.then_some("true")),
         ]);
         let listing: Listing = self.get("/admin/show", &parameters).await?.into_value()?;
         let number =

@@ -43,6 +43,7 @@ mod token_holder;
 pub mod tokens;
 pub mod undo;
 pub mod usage;
+pub mod user_status;
 pub mod users;
 
 use crate::context::{Context, Request};

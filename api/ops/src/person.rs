@@ -2,21 +2,9 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::person::accounts::Match;
 use tessera_core::decide::person::enrollment::Reason;
-use tessera_core::decide::person::{PersonState, PersonStatus};
-
-#[must_use]
-pub fn state_label(language: Language, state: PersonState) -> &'static str {
-    match state {
-        PersonState::New => language.say("New", "Neu"),
-        PersonState::Reset => language.say("Reset", "Zurückgesetzt"),
-        PersonState::Enrolled => language.say("Enrolled", "Eingerichtet"),
-        PersonState::Blocked => language.say("Blocked", "Blockiert"),
-        PersonState::Departed => language.say("Departed", "Ausgeschieden"),
-        PersonState::Unknown => language.say("Unknown", "Unbekannt"),
-    }
-}
 
 #[must_use]
 pub fn explanation(language: Language, status: &PersonStatus) -> String {

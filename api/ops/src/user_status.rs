@@ -5,10 +5,10 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{Reply, spreadsheet};
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::rollout::status::UserStatus;
 use tessera_core::decide::rollout::user_list::{
     CountCoverage, ListUserStatus, RealmCoverage, UserFilter, UserRow,
 };
+use tessera_core::decide::user_status::UserStatus;
 use tessera_core::decision::Refusal;
 
 pub const AUDIT_ACTION: &str = "admin/userstatus";

@@ -76,6 +76,9 @@ async fn the_checklist_disappears_after_the_last_step() {
     assert!(card(&admin, "checklist").await.contains("0 of 8 done"));
     server.realm(&admin).await;
     admin.enroll("A1", "user=alice").await;
+    admin.post("/admins/add", "username=olga&password=another+long+password&role=owner").await.value();
+    admin.enroll("OLGA", "user=olga&realm=linotp_admins").await;
+    assert!(card(&admin, "checklist").await.contains("1 of 8 done"), "her token protects only her account");
     admin.enroll("OWN", "user=admin&realm=linotp_admins").await;
     let mail = r#"name=mail&type=email&class=SMTPEmailProvider&timeout=5&config={"SMTP_SERVER":"127.0.0.1"}"#;
     for (path, form, done) in [
@@ -135,6 +138,7 @@ async fn an_invitation_is_neither_an_enrolled_user_nor_a_disabled_token() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
     admin.post("/system/setSelfEnrollment", "enabled=true&url=https://otp.example.com").await.value();
+    assert!(!admin.get("/manage/reports").await.text().contains("Export CSV"), "nothing is recorded");
     admin.post("/system/setPolicy", "name=r&scope=reporting&realm=*&action=token_user_total").await.value();
     admin.enroll("A1", "user=alice").await;
     admin.post("/admin/invite", "user=bob").await.value();

@@ -43,6 +43,10 @@ async fn counts_are_reported_when_they_change(server: &Server) {
     let peak =
         admin.get("/reporting/maximum?realms=myrealm&status=total,assigned%26active,inactive").await.value();
     assert_eq!(peak, json!({"myrealm": {"total": 2, "active&assigned": 1, "inactive": -1}}));
+    for (until, is_empty) in [("2001-01-01", true), ("2060-01-01", false)] {
+        let rows = admin.get(&format!("/reporting/show?until={until}")).await.value();
+        assert_eq!(rows.as_array().unwrap().is_empty(), is_empty, "{until}");
+    }
     let csv = admin.get("/reporting/show?outform=csv&status=total").await;
     assert_eq!(csv.headers[CONTENT_TYPE], "text/csv; charset=utf-8");
     assert_eq!(csv.headers[CONTENT_DISPOSITION], "attachment; filename=linotp-reports.csv");

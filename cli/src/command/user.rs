@@ -49,8 +49,8 @@ pub(crate) enum User {
     Show(show::Show),
     /// List users with their enrollment status.
     ///
-    /// A user with a usable token in this realm is enrolled. Otherwise the user is locked (a token is locked),
-    /// disabled (all tokens are disabled or expired), invited (has a valid link) or not enrolled.
+    /// Unless they are blocked, a user with a usable token in this realm is enrolled. Otherwise the user is locked (a
+    /// token is locked), invited (has a valid link), disabled (has only tokens that do not work) or not enrolled.
     ///
     /// This command always reads the directory. The admin UI caches the list, but not the statuses: it reloads a
     /// list older than a minute in the background and drops an unused one after an hour.

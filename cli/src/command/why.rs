@@ -147,6 +147,7 @@ impl WhyArgs {
                     "last_login_unknown",
                     "linked_resolver",
                     "person",
+                    "status",
                     "hash_problem",
                     "recipient_problems",
                     "failure",

@@ -22,7 +22,8 @@ fn users_are_listed_by_status_and_invited() {
     run("realm set office --resolver staff");
     run("token init --type totp --owner cleo --realm office");
 
-    let counts = json!({ "not_enrolled": 2, "invited": 0, "enrolled": 1, "locked": 0, "disabled": 0 });
+    let counts =
+        json!({ "not_enrolled": 2, "invited": 0, "enrolled": 1, "locked": 0, "disabled": 0, "blocked": 0 });
     assert_eq!(query("user status --realm office")["counts"], counts);
     assert!(run("user status --realm office --search muller").contains("anna"));
     let export = run("user status --realm office --status enrolled --csv");

@@ -31,6 +31,7 @@ use crate::resolver::resolver_name::name_of;
 use crate::user::{RealmName, Serial};
 
 pub(crate) use event_sinks::{lacks_audit_scope, require_sink_rights};
+pub use protected_accounts::IsProtected;
 pub(crate) use protected_accounts::{
     has_all_rights, limiting_grants, protected_owners, require_all_rights, require_unprotected_tokens,
     require_unprotected_users,

@@ -12,7 +12,6 @@ pub mod method_check;
 mod realm_users;
 mod recipient;
 pub mod sending;
-pub mod status;
 #[cfg(test)]
 mod tests;
 pub mod user_list;

@@ -28,6 +28,7 @@ pub mod set_properties;
 pub mod set_validity;
 pub mod show;
 pub mod smart_card_pins;
+pub mod state;
 pub(crate) mod suspension;
 pub mod test_otp;
 pub mod token_realm;

@@ -327,7 +327,7 @@ pub struct SerialPage {
     /// Total number of tokens across all pages.
     pub tokens: u64,
     /// Token counts by state, if requested.
-    pub counts_by_state: [u64; 7],
+    pub counts_by_state: [u64; 13],
     /// The outages that affected the search.
     pub outages: Vec<Outage>,
 }

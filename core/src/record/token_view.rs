@@ -6,6 +6,7 @@ use std::{fmt, slice};
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
+use super::token_info::LOST;
 use super::{InfoValue, TokenType, TokenV1, UNVERIFIED_KEY, UsageV1};
 use crate::secret::{KeyId, PinHash};
 use crate::text::deserializers;
@@ -109,6 +110,20 @@ pub struct InfoHead<'a> {
     pub validity_end: Option<RawStr<'a>>,
     /// Whether the token is waiting for its first valid OTP.
     pub is_unverified: bool,
+    pub is_marked_lost: bool,
+    /// Whether there is a start date, a usage limit or a scope, which only the whole token has.
+    pub has_limits: bool,
+}
+
+impl InfoHead<'_> {
+    fn note_key(&mut self, key: &[u8]) {
+        self.is_unverified |= key == UNVERIFIED_KEY.as_bytes();
+        self.is_marked_lost |= key == LOST.as_bytes();
+        self.has_limits |= matches!(
+            key,
+            b"validity_period_start" | b"count_auth_max" | b"count_auth_success_max" | b"scope"
+        );
+    }
 }
 
 /// A borrowed [`Owner`].
@@ -190,6 +205,11 @@ impl<'a> From<&'a Owner> for OwnerHead<'a> {
 
 impl<'a> From<&'a TokenV1> for TokenHead<'a> {
     fn from(token: &'a TokenV1) -> Self {
+        let mut info = InfoHead::default();
+        token.info.keys().for_each(|key| info.note_key(key.as_bytes()));
+        if let Some(InfoValue::Text(text)) = token.info.get(VALIDITY_END_KEY) {
+            info.validity_end = Some((&**text).into());
+        }
         Self {
             token_type: token.token_type,
             seed: (),
@@ -201,13 +221,7 @@ impl<'a> From<&'a TokenV1> for TokenHead<'a> {
             fail_count_max: token.fail_count_max,
             active: token.active,
             created_at: token.created_at,
-            info: InfoHead {
-                validity_end: match token.info.get(VALIDITY_END_KEY) {
-                    Some(InfoValue::Text(text)) => Some((&**text).into()),
-                    Some(InfoValue::Integer(_) | InfoValue::Json(_)) | None => None,
-                },
-                is_unverified: token.info.contains_key(UNVERIFIED_KEY),
-            },
+            info,
         }
     }
 }
@@ -273,7 +287,7 @@ impl<'de> Visitor<'de> for InfoVisitor {
             if let (true, InfoLayout::Text(text)) = (key == *VALIDITY_END_KEY, value) {
                 head.validity_end = Some(text);
             }
-            head.is_unverified |= key == *UNVERIFIED_KEY;
+            head.note_key(key.as_bytes());
         }
         Ok(head)
     }

@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::lifecycle::SetActive;
-use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
+use tessera_core::decide::tokens::losttoken::{LostToken, Replacement, Submission};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::token::init::Init;
@@ -54,6 +54,30 @@ fn second_replacement_gets_a_new_password() {
     assert_ne!(first, second);
     assert!(!check(&mut state, "alice", &format!("pin{}", first.expose())));
     assert!(check(&mut state, "alice", &format!("pin{}", second.expose())));
+}
+
+#[test]
+fn a_repeated_form_repeats_its_password_and_renews_nothing() {
+    let mut state = alice_with_token();
+    let form = |state: &TestState, secret: &str| LostToken {
+        submission: Some(Submission { opened_at: state.now, secret: secret.into() }),
+        max_logins: NonZeroU32::new(2),
+        ..lost_token_request("A")
+    };
+    let (first, other_tab) = (form(&state, "first"), form(&state, "other"));
+    state.now = state.now.plus_seconds(60);
+    let issued = state.run(&first).unwrap();
+    let pass = format!("pin{}", issued.password.expose());
+    assert!(check(&mut state, "alice", &pass));
+    state.now = state.now.plus_seconds(86_400);
+    assert_eq!(state.run(&first).as_ref(), Ok(&issued));
+    assert!(matches!(state.run(&other_tab), Err(Refusal::Conflict(_))));
+    assert_eq!([(); 2].map(|()| check(&mut state, "alice", &pass)), [true, false]);
+    assert!(matches!(state.run(&first), Err(Refusal::Conflict(_))), "the password is used up");
+
+    let renewal = form(&state, "renewal");
+    assert_ne!(state.run(&renewal).unwrap().password, issued.password);
+    assert!(matches!(state.run(&first), Err(Refusal::Conflict(_))), "the form is stale");
 }
 
 #[test]

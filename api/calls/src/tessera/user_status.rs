@@ -11,8 +11,8 @@ use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::user_status::{export, methods, read_request};
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::rollout::status::UserStatus;
 use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
+use tessera_core::decide::user_status::UserStatus;
 
 const DEFAULT_LIMIT: usize = 100;
 const LIMIT_MAX: usize = 10_000;
@@ -64,7 +64,7 @@ pub(crate) const LIST: Doc =
             FILTER,
             &[
                 optional("realm", Text, "omit for all permitted realms"),
-                optional("status", OneOf(&["not_enrolled", "invited", "enrolled", "locked", "disabled"]), "only users with this status"),
+                optional("status", OneOf(&["not_enrolled", "invited", "enrolled", "locked", "disabled", "blocked"]), "only users with this status"),
                 optional("offset", Number, "number of users to skip"),
                 optional("limit", Number, "number of users to return (default: 100, at most 10,000)"),
                 optional("refresh", Flag, "reload the users from the resolvers first"),

@@ -118,6 +118,7 @@ pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Opti
         "lost" => ("reported lost", "als verloren gemeldet", ""),
         "purge" => ("purged", "endgültig gelöscht", ""),
         "pin" => ("has a new PIN", "hat eine neue PIN", ""),
+        "no-pin" => ("no longer has a PIN", "hat keine PIN mehr", ""),
         "edit" => ("changed", "geändert", ""),
         "resync" => ("resynced", "synchronisiert", ""),
         "try" => ("generated a valid code", "hat einen gültigen Code erzeugt", ""),

@@ -3,6 +3,7 @@
 use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::record::TokenType;
 
 use super::Icon;
@@ -21,14 +22,14 @@ pub(crate) struct TokenTypeLabel {
 impl TokenTypeLabel {
     /// Returns the label for a token type such as `hmac`, ignoring case.
     ///
-    /// Apps and hardware tokens share the same types, so the serial tells them apart: a generated serial indicates an
-    /// app, and any other serial indicates an imported hardware token.
+    /// Apps and hardware tokens share the same types, and only a generated serial indicates an app. Any other
+    /// token may be either, because files and scripts bring both.
     pub(crate) fn new(token_type: &str, serial: &str) -> Self {
         let is_generated = ["TOTP", "OATH", "HMAC", "LSTO"].iter().any(|prefix| serial.starts_with(prefix));
         let token_type = token_type.to_ascii_lowercase();
         let (icon, names) = match token_type.as_str() {
             "hmac" | "totp" if is_generated => (Icon::Phone, ["Authenticator app", "Authenticator-App"]),
-            "hmac" | "totp" => (Icon::Token, ["Hardware token", "Hardware-Token"]),
+            "hmac" | "totp" => (Icon::Token, ["OTP token", "OTP-Token"]),
             "motp" => (Icon::Phone, ["mOTP app", "mOTP-App"]),
             "sms" => (Icon::Message, ["SMS", "SMS"]),
             "voice" => (Icon::Phone, ["Phone call", "Anruf"]),
@@ -61,65 +62,29 @@ impl TokenTypeLabel {
     }
 }
 
-/// The status displayed for a token. If several apply, the most important one is shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum State {
-    Ready,
-    Locked,
-    Disabled,
-    Lost,
-    /// Enabled, but its owner no longer exists.
-    Orphaned,
-    /// It belongs to a former holder of the owner's ID.
-    Suspended,
-    /// Past its validity period or usage limit.
-    Expired,
-    NotYetValid,
-    /// Expires in this many days.
-    ExpiresIn(u64),
-    NeverUsed,
-    Unassigned,
-    Unpaired,
-    Corrupt,
-    /// Not allowed by a policy or by the token's scope.
-    Forbidden,
+pub(crate) const fn state_label(language: Language, state: TokenState) -> (StatusStyle, &'static str) {
+    match state {
+        TokenState::Ready => (StatusStyle::Healthy, language.say("Ready", "Bereit")),
+        TokenState::Unused => (StatusStyle::New, language.say("Never used", "Nie benutzt")),
+        TokenState::Expiring => (StatusStyle::Warn, language.say("Expires soon", "Läuft bald ab")),
+        TokenState::Lost => (StatusStyle::Warn, language.say("Lost", "Verloren")),
+        TokenState::Orphaned => (StatusStyle::Warn, language.say("Orphaned", "Verwaist")),
+        TokenState::Suspended => (StatusStyle::Warn, language.say("Suspended", "Ausgesetzt")),
+        TokenState::Locked => (StatusStyle::Error, language.say("Locked", "Gesperrt")),
+        TokenState::Expired => (StatusStyle::Error, language.say("Expired", "Abgelaufen")),
+        TokenState::UsedUp => (StatusStyle::Error, language.say("Used up", "Aufgebraucht")),
+        TokenState::Corrupt => (StatusStyle::Error, language.say("Corrupt", "Beschädigt")),
+        TokenState::Forbidden => (StatusStyle::Error, language.say("Not allowed", "Nicht erlaubt")),
+        TokenState::Disabled => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
+        TokenState::NotYetValid => (StatusStyle::Off, language.say("Not valid yet", "Noch nicht gültig")),
+        TokenState::Pending => (StatusStyle::Off, language.say("Setup incomplete", "Nicht eingerichtet")),
+        TokenState::Unassigned => (StatusStyle::Off, language.say("Unassigned", "Nicht zugewiesen")),
+    }
 }
 
-impl State {
-    pub(crate) fn text(self, language: Language) -> String {
-        let (english, german) = match self {
-            Self::ExpiresIn(0) => ("Expires within 24 hours", "Läuft binnen 24 Stunden ab"),
-            Self::ExpiresIn(1) => ("Expires within 48 hours", "Läuft binnen 48 Stunden ab"),
-            Self::ExpiresIn(days) => {
-                return say!(language, "Expires in {days} days", "Läuft in {days} Tagen ab");
-            }
-            Self::Ready => ("Ready", "Bereit"),
-            Self::Locked => ("Locked", "Gesperrt"),
-            Self::Disabled => ("Disabled", "Deaktiviert"),
-            Self::Lost => ("Lost", "Verloren"),
-            Self::Orphaned => ("Orphaned", "Verwaist"),
-            Self::Suspended => ("Suspended", "Ausgesetzt"),
-            Self::Expired => ("Expired", "Abgelaufen"),
-            Self::NotYetValid => ("Not valid yet", "Noch nicht gültig"),
-            Self::Unpaired => ("Setup incomplete", "Nicht eingerichtet"),
-            Self::NeverUsed => ("Never used", "Nie benutzt"),
-            Self::Unassigned => ("Unassigned", "Nicht zugewiesen"),
-            Self::Corrupt => ("Corrupt", "Beschädigt"),
-            Self::Forbidden => ("Not allowed", "Nicht erlaubt"),
-        };
-        language.say(english, german).to_owned()
-    }
-
-    pub(crate) fn render(self, language: Language) -> Html {
-        let style = match self {
-            Self::Ready => StatusStyle::Healthy,
-            Self::Locked | Self::Corrupt | Self::Expired | Self::Forbidden => StatusStyle::Error,
-            Self::Disabled | Self::Unassigned | Self::NotYetValid | Self::Unpaired => StatusStyle::Off,
-            Self::ExpiresIn(_) | Self::Lost | Self::Orphaned | Self::Suspended => StatusStyle::Warn,
-            Self::NeverUsed => StatusStyle::New,
-        };
-        style.badge(&self.text(language))
-    }
+pub(crate) fn state_badge(language: Language, state: TokenState) -> Html {
+    let (style, text) = state_label(language, state);
+    style.badge(&text)
 }
 
 /// Renders recovery codes, each split in two for readability.

@@ -62,6 +62,7 @@ impl List {
             descending: self.descending,
             page: self.page,
             page_size: self.page_size,
+            with_state: true,
             ..ShowRequest::default()
         };
         let orphaned = self.orphaned.then(|| "/:orphaned:/".to_owned());
@@ -132,23 +133,22 @@ async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyho
     })
 }
 
-/// Builds the token table. `LOCKED UNTIL` and `FORMER OWNER` appear only if a token has one. They come last because
-/// scripts select columns by position.
+/// Builds the token table. `LOCKED UNTIL`, `FORMER OWNER` and `STATE` appear only if a token has one. They come last
+/// because scripts select columns by position.
 fn columns(tokens: &[TokenRow]) -> (Vec<&'static str>, Vec<Vec<String>>) {
     let mut head = vec!["SERIAL", "TYPE", "OWNER", "REALMS", "ACTIVE", "FAILS", "COUNT", "DESCRIPTION"];
     let mut rows: Vec<Vec<String>> = tokens.iter().map(row).collect();
-    if tokens.iter().any(|token| token.locked_until().is_some()) {
-        head.push("LOCKED UNTIL");
-        for (cells, token) in rows.iter_mut().zip(tokens) {
-            cells.push(token.locked_until().map(format_to_the_minute).unwrap_or_default());
+    let mut add_column = |name, value: fn(&TokenRow) -> Option<String>| {
+        if tokens.iter().any(|token| value(token).is_some()) {
+            head.push(name);
+            rows.iter_mut()
+                .zip(tokens)
+                .for_each(|(cells, token)| cells.push(value(token).unwrap_or_default()));
         }
-    }
-    if tokens.iter().any(|token| former_owner(token).is_some()) {
-        head.push("FORMER OWNER");
-        for (cells, token) in rows.iter_mut().zip(tokens) {
-            cells.push(former_owner(token).unwrap_or_default().to_owned());
-        }
-    }
+    };
+    add_column("LOCKED UNTIL", |token| token.locked_until().map(format_to_the_minute));
+    add_column("FORMER OWNER", |token| former_owner(token).map(str::to_owned));
+    add_column("STATE", |token| token.state().map(str::to_owned));
     (head, rows)
 }
 
@@ -194,6 +194,9 @@ fn as_json(token: &TokenRow) -> Value {
     if let Some(end) = token.locked_until() {
         output::add_field(&mut value, "locked_until", end);
     }
+    if let Some(state) = token.state() {
+        output::add_field(&mut value, "state", state);
+    }
     if let Some(name) = former_owner(token) {
         output::add_field(&mut value, "former_owner", name);
     }
@@ -205,7 +208,8 @@ pub(super) fn show_request_for_serial(serial: &str) -> ShowRequest {
 }
 
 pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyhow::Result<()> {
-    let page = client.show_tokens(&show_request_for_serial(serial)).await?;
+    let page =
+        client.show_tokens(&ShowRequest { with_state: true, ..show_request_for_serial(serial) }).await?;
     let Some(token) = page.rows.iter().find(|token| token.serial == serial) else {
         anyhow::bail!("token {serial} not found");
     };

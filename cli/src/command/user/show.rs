@@ -37,7 +37,9 @@ impl Show {
         let mut fields = json!(user).as_object().cloned().unwrap_or_default();
         fields.insert("tokens".to_owned(), tokens.into_iter().map(|token| token.serial).collect());
         if format == Format::Json {
-            fields.extend(diagnosis.get("person").map(|person| ("person".to_owned(), person.clone())));
+            for name in ["status", "person"] {
+                fields.extend(diagnosis.get(name).map(|value| (name.to_owned(), value.clone())));
+            }
             return output::json(&fields);
         }
         let state = person::lines(&diagnosis).into_iter().map(|(label, text)| vec![label.to_owned(), text]);

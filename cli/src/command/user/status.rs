@@ -10,7 +10,7 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera user status --realm demo
   tessera user status --realm demo --status not_enrolled --csv";
 
-const STATUSES: [&str; 5] = ["not_enrolled", "invited", "enrolled", "locked", "disabled"];
+const STATUSES: [&str; 6] = ["not_enrolled", "invited", "enrolled", "locked", "disabled", "blocked"];
 const PAGE_SIZE: usize = 10_000;
 
 #[derive(Args, Debug)]

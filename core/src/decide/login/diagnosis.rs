@@ -30,6 +30,7 @@ use crate::decide::tokens::link_issuer::usable_invitation;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
+use crate::decide::user_status::UserStatus;
 use crate::decision::{Refusal, Stop};
 use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
@@ -86,6 +87,8 @@ pub struct Diagnosis {
     pub linked_resolver: Option<ResolverName>,
     /// `None` for a login that means nobody.
     pub person: Option<PersonStatus>,
+    /// The status that the user list shows. `None` if there is no such user, or an outage may hide their tokens.
+    pub status: Option<UserStatus>,
     /// The user's tokens for this realm, ordered by serial.
     pub tokens: Vec<DiagnosedToken>,
     /// Selects the user's logins in the audit log; `None` if the caller may not see them.
@@ -221,6 +224,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         has_former_factor: false,
         linked_resolver: None,
         person: None,
+        status: None,
         logins: None,
         accounts: Accounts::default(),
         uses_token_pin: true,
@@ -235,6 +239,8 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
     };
     let UserResolution::Known(user) = &report.user else { return Ok(found) };
     user.record_in(&mut cx.audit);
+    let is_unknown = found.person.as_ref().is_some_and(|person| person.reason == Reason::Outage);
+    found.status = Some(UserStatus::load(cx, user)?).filter(|_| !is_unknown);
     found.protection = protection_status(cx, user, client);
     found.tokens = diagnose_tokens(cx, report, user, &found.protection);
     if let Some((serial, token, expires_at)) = usable_invitation(cx, user)? {
@@ -254,9 +260,18 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         None if is_forwarding_blocked(cx, user)? => DiagnosisReason::Disabled,
         None => DiagnosisReason::NoToken,
     };
-    found.reason = match &report.outcome {
+    found.reason = name_outcome(report, of_tokens, password.overriding_reason);
+    Ok(found)
+}
+
+fn name_outcome(
+    report: &Report,
+    of_tokens: DiagnosisReason,
+    of_password: Option<DiagnosisReason>,
+) -> DiagnosisReason {
+    match &report.outcome {
         Outcome::Forwarded if report.rules.is_empty() => DiagnosisReason::Forwarded,
-        Outcome::Accepted(_) | Outcome::Forwarded => password.overriding_reason.unwrap_or(of_tokens),
+        Outcome::Accepted(_) | Outcome::Forwarded => of_password.unwrap_or(of_tokens),
         Outcome::Unknown(cause) if cause.is_outage() => DiagnosisReason::ResolverUnavailable,
         Outcome::Rejected(Rejection::Error(_)) if !report.rules.is_empty() => of_tokens,
         Outcome::Unknown(_) | Outcome::Rejected(Rejection::Error(_)) => DiagnosisReason::UserForbidden,
@@ -266,8 +281,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
             None if of_tokens == DiagnosisReason::Ready => DiagnosisReason::UserForbidden,
             Some(_) | None => of_tokens,
         },
-    };
-    Ok(found)
+    }
 }
 
 fn find_pin_mode(cx: &mut Context<'_>, user: &KnownUser) -> Result<OtpPinMode, Stop> {
@@ -306,6 +320,7 @@ fn diagnose_tokens(
             Ok(Some(UnusableReason::Inactive)) if is_unverified(&token.info) => DiagnosisReason::Unconfirmed,
             Ok(Some(unusable)) => unusable.into(),
             Ok(None) if forward::find(cx, &token).is_err() => DiagnosisReason::Corrupt,
+            Ok(None) if token.token_type.rules().codes_left(&usage) == Some(0) => DiagnosisReason::UsedUp,
             Ok(None) => objection
                 .filter(|reason| *reason < DiagnosisReason::NoToken)
                 .unwrap_or(DiagnosisReason::Ready),

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use super::familiar;
 use crate::context::Context;
 use crate::context::login_origin::Familiarity;
-use crate::record::{Key, LoginNetwork, Record, TokenV1, UnfamiliarFailuresV1};
+use crate::record::{Key, LoginNetwork, Record, TokenHead, TokenV1, UnfamiliarFailuresV1};
+use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
@@ -32,6 +33,16 @@ pub(crate) fn load(cx: &mut Context<'_>, serial: &Serial) -> Option<UnfamiliarFa
         return None;
     };
     stored.expires_at.is_none_or(|expiry| cx.facts.now < expiry).then(|| Arc::unwrap_or_clone(stored))
+}
+
+/// Returns true if the token is locked for unfamiliar networks. An owner without a familiar network has none of those.
+pub(crate) fn is_locked(state: &dyn StateRead, serial: &str, token: &TokenHead<'_>, now: UnixMillis) -> bool {
+    let Some(Record::UnfamiliarFailures(failures)) = state.stored(&Key::UnfamiliarFailures(serial.into()))
+    else {
+        return false;
+    };
+    failures.is_locked(token.fail_count_max, now)
+        && token.owner.is_some_and(|owner| !familiar::networks(state, &owner.to_owner(), now).is_empty())
 }
 
 fn store(cx: &mut Context<'_>, serial: &Serial, failures: UnfamiliarFailuresV1) {

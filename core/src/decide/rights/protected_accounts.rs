@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::grants::{Grants, local_admins, local_identity};
-use crate::context::Context;
+use crate::context::{Context, Request};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::directory::{UserLookup, resolver_ref, user_by_id, user_by_login, users_by_id};
 use crate::decision::availability::Availability;
@@ -22,6 +22,20 @@ use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry, UserId};
 /// Maximum number of individual user lookups per request. Each takes up to two of its `Question`s.
 const LOOKUPS_MAX: usize = 400;
 const CONCURRENT_LOOKUPS: usize = 16;
+
+/// Tells a page whether these accounts are protected from the caller, so that it offers nothing that would be refused.
+#[derive(Clone, Debug)]
+pub struct IsProtected(pub BTreeSet<Owner>);
+
+impl Request for IsProtected {
+    type Reply = bool;
+    const AUDITED: bool = false;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        Ok(!has_all_rights(cx)?
+            && !protected_owners(cx, cx.facts.caller.administrator.as_ref(), &self.0)?.is_empty())
+    }
+}
 
 /// Returns the permissions that an administrator is limited to, or `None` if the administrator is unrestricted.
 ///

@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::realm_users::{self, RealmUsers, realms_with_visible_status};
-use super::status::UserStatus;
+use super::realm_users::{self, Member, RealmUsers, realms_with_visible_status};
 use crate::configuration::application::Application;
 use crate::context::Context;
 use crate::decide::directory::groups::is_listed_member;
 use crate::decide::login::application::has_pin;
+use crate::decide::tokens::state::TokenState;
+use crate::decide::user_status::UserStatus;
 use crate::decision::Stop;
-use crate::record::{FirstFactor, GroupV1, TokenHead, TokenV1, UsageV1};
-use crate::resolver::roster::Freshness;
-use crate::user::Serial;
+use crate::record::{FirstFactor, GroupV1};
+use crate::resolver::roster::{Freshness, RosterUser};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Enrollment {
@@ -24,7 +24,7 @@ pub struct Enrollment {
     pub invitable: u64,
     /// The positions of the application's groups that have such members.
     pub invitable_groups: BTreeSet<usize>,
-    /// The members who have a valid link, and no token yet.
+    /// The members who have a valid link, and no token that works.
     pub invited: u64,
     /// The members who have no token, no link and no email address.
     pub without_email: u64,
@@ -50,29 +50,33 @@ pub(crate) fn count_enrolled(
     Ok(counts.collect())
 }
 
-fn count(cx: &Context<'_>, users: &RealmUsers, application: &Application) -> Enrollment {
-    let (state, now, groups) = (cx.view.untracked_state(), cx.facts.now, &application.record.groups);
-    let is_usable = |(serial, token): (Serial, Arc<TokenV1>)| {
-        let head = TokenHead::from(&*token);
-        let mut usage = || UsageV1::clone(&state.usage(&serial));
-        application.allows_method(token.token_type)
+fn has_usable_token(
+    cx: &mut Context<'_>,
+    users: &RealmUsers,
+    user: &RosterUser,
+    application: &Application,
+) -> bool {
+    users.tokens_of(cx, user).into_iter().any(|(serial, token, state)| {
+        (state.is_usable() || state == TokenState::Locked)
+            && application.allows_method(token.token_type)
             && (application.record.first_factor != FirstFactor::Pin
                 || matches!(has_pin(cx, &serial, &token), Ok(true)))
-            && users.includes_token(&head)
-            && UserStatus::from_token(state, (serial.as_str(), &head), &mut usage, now) >= UserStatus::Locked
-    };
+    })
+}
+
+fn count(cx: &mut Context<'_>, users: &RealmUsers, application: &Application) -> Enrollment {
+    let groups = &application.record.groups;
     let is_complete = users.unavailable_resolvers.is_empty()
         && users.truncated_resolvers().next().is_none()
         && (groups.is_empty() || !users.lacks_groups());
     let mut counts = Enrollment { is_complete, ..Enrollment::default() };
-    for (user, status) in users.matching("", now) {
+    for Member { user, status, .. } in users.matching("", cx.facts.now) {
         let is_in = |groups: &[GroupV1]| {
             users.owners(user).any(|owner| is_listed_member(&owner.resolver, user, groups))
         };
         if !groups.is_empty() && !is_in(groups) {
             continue;
         }
-        let mut tokens = users.tokens_of(state, user);
         counts.members += 1;
         match status {
             UserStatus::NotEnrolled if user.email.trim().is_empty() => counts.without_email += 1,
@@ -82,8 +86,10 @@ fn count(cx: &Context<'_>, users: &RealmUsers, application: &Application) -> Enr
                 counts.invitable_groups.extend(own.map(|(position, _)| position));
             }
             UserStatus::Invited => counts.invited += 1,
-            UserStatus::Locked | UserStatus::Enrolled if tokens.any(is_usable) => counts.enrolled += 1,
-            UserStatus::Disabled | UserStatus::Locked | UserStatus::Enrolled => {
+            UserStatus::Locked | UserStatus::Enrolled if has_usable_token(cx, users, user, application) => {
+                counts.enrolled += 1
+            }
+            UserStatus::Disabled | UserStatus::Blocked | UserStatus::Locked | UserStatus::Enrolled => {
                 counts.with_unusable_tokens += 1;
             }
         }

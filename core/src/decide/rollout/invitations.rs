@@ -5,7 +5,6 @@ use std::sync::Arc;
 use super::job_store::{RECIPIENTS_PER_CHUNK, chunk_key, read_chunk, read_job, write_job};
 use super::realm_users;
 use super::recipient::revoke_link;
-use super::status::UserStatus;
 use super::user_list::UserFilter;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
@@ -16,6 +15,7 @@ use crate::decide::rights::{
 use crate::decide::stored::invitation_jobs::{all_jobs, job_key};
 use crate::decide::tokens::enrollment_link::{INVITABLE_TYPES, link_base_url};
 use crate::decide::tokens::pending::open_invitation;
+use crate::decide::user_status::UserStatus;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{
@@ -152,8 +152,8 @@ impl StartInvitations {
             let found = users.matching(&self.filter.group, cx.facts.now).into_iter();
             logins.extend(
                 found
-                    .filter(|(_, status)| *status == UserStatus::NotEnrolled)
-                    .map(|(user, _)| user.login.clone()),
+                    .filter(|member| member.status == UserStatus::NotEnrolled)
+                    .map(|member| member.user.login.clone()),
             );
         }
         logins.sort_unstable();

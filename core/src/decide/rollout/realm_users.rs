@@ -3,20 +3,22 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::status::UserStatus;
 use crate::context::Context;
+use crate::decide::directory::known_logins::{has_changed_hands, recorded_login};
 use crate::decide::directory::roster_search::{SearchWords, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::person::departure;
 use crate::decide::rights::granted_realms;
+use crate::decide::tokens::state::{TokenState, TokenStates};
+use crate::decide::user_status::{Standing, UserStatus, is_open_link};
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::LongList;
 use crate::policy::catalogue::admin;
-use crate::record::{DepartureV1, IndexKey, Key, OwnerHead, Record, SessionStage, TokenHead, TokenV1};
+use crate::record::{IndexKey, Key, OwnerHead, Record, TokenHead, TokenV1};
 use crate::resolver::resolver_name::name_of;
 use crate::resolver::roster::{Freshness, Roster, RosterUser};
-use crate::state::{StateRead, stored_tokens};
+use crate::state::stored_tokens;
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName, ResolverSpec, Serial};
 
@@ -24,8 +26,14 @@ use crate::user::{Owner, RealmName, ResolverSpec, Serial};
 struct Source {
     spec: ResolverSpec,
     roster: Arc<Roster>,
-    /// The status of each user, in roster order.
-    statuses: Vec<UserStatus>,
+    /// What is known about each user, in roster order.
+    standings: Vec<Standing>,
+}
+
+pub(super) struct Member<'a> {
+    pub(super) user: &'a RosterUser,
+    pub(super) status: UserStatus,
+    pub(super) has_token: bool,
 }
 
 pub(super) struct RealmUsers {
@@ -74,42 +82,55 @@ pub(super) fn load(
         }
         all.push(users);
     }
-    let (state, now) = (cx.view.untracked_state(), cx.facts.now);
+    add_tokens(cx, &mut all);
+    add_links_and_blocks(cx, &mut all);
+    Ok(all)
+}
+
+fn add_tokens(cx: &mut Context<'_>, all: &mut [RealmUsers]) {
+    let state = cx.view.untracked_state();
+    let states = TokenStates::for_scan(state, cx.facts.now);
     state.tokens("", &mut |serial, _, token, usage| {
-        if let Some(owner) = token.owner {
-            let status = UserStatus::from_token(state, (serial, &token), usage, now);
-            let left =
-                configuration.has_suspensions.then(|| departure::stored(state, &serial.into())).flatten();
-            for users in all.iter_mut().filter(|users| users.includes_token(&token)) {
-                let is_suspended = left.as_ref().is_some_and(|left| !users.is_back(owner, left));
-                users.raise_status(
-                    owner,
-                    if is_suspended { status.min(UserStatus::Disabled) } else { status },
-                );
-            }
+        let Some(owner) = token.owner else { return ControlFlow::Continue(()) };
+        let usage = usage();
+        for users in all.iter_mut().filter(|users| users.includes_token(&token)) {
+            let Some((user, standing)) = users.find_mut(owner) else { continue };
+            // The full check is slow, and only a departure or another login can make it succeed.
+            let is_suspended = (states.has_departure(serial)
+                || (!owner.to_owner().has_permanent_id()
+                    && recorded_login(cx, &serial.into())
+                        .is_some_and(|login| !login.eq_ignore_ascii_case(&user.login))))
+                && departure::find(cx, &serial.into(), Some(&user.to_entry())).is_some();
+            standing.add_token(states.of((serial, &token), &usage, is_suspended));
         }
         ControlFlow::Continue(())
     });
+}
+
+fn add_links_and_blocks(cx: &Context<'_>, all: &mut [RealmUsers]) {
+    let state = cx.view.untracked_state();
     state.scan(&Key::Session("".into()), &mut |key, slot| {
         let Key::Session(_) = key else { return ControlFlow::Break(()) };
         if let Record::Session(session) = &slot.record
-            && session.stage == SessionStage::Invited
-            && session.confirmed_at.is_none()
-            && now < session.expires_at
+            && is_open_link(session, cx.facts.now)
             && let Some(users) = all.iter_mut().find(|users| users.realm == session.realm)
+            && let Some((_, standing)) = users.find_mut(OwnerHead::from(&session.owner))
         {
-            users.raise_status(OwnerHead::from(&session.owner), UserStatus::Invited);
+            standing.raise(UserStatus::Invited);
         }
         ControlFlow::Continue(())
     });
     state.scan(&Key::Blocks("".into()), &mut |_, slot| {
         let Record::Blocks(blocks) = &slot.record else { return ControlFlow::Break(()) };
         for users in all.iter_mut().filter(|users| blocks.realms.contains_key(&users.realm)) {
-            users.change_status(OwnerHead::from(&blocks.owner), |_| UserStatus::Disabled);
+            if let Some((user, standing)) = users.find_mut(OwnerHead::from(&blocks.owner))
+                && !has_changed_hands(cx, &blocks.owner, &blocks.login, &user.to_entry())
+            {
+                standing.raise(UserStatus::Blocked);
+            }
         }
         ControlFlow::Continue(())
     });
-    Ok(all)
 }
 
 impl RealmUsers {
@@ -141,38 +162,22 @@ impl RealmUsers {
         }
         match found {
             Availability::Available(roster) => {
-                let statuses = vec![UserStatus::NotEnrolled; roster.users().len()];
-                self.sources.push(Source { spec: spec.clone(), roster, statuses });
+                let standings = vec![Standing::default(); roster.users().len()];
+                self.sources.push(Source { spec: spec.clone(), roster, standings });
             }
             Availability::Unavailable(_) => self.unavailable_resolvers.push(name_of(spec).to_owned()),
         }
         Ok(())
     }
 
-    pub(super) fn includes_token(&self, token: &TokenHead<'_>) -> bool {
+    fn includes_token(&self, token: &TokenHead<'_>) -> bool {
         token.realms.is_empty() || token.realms.iter().any(|realm| *realm == *self.realm.as_str())
     }
 
-    fn raise_status(&mut self, owner: OwnerHead<'_>, status: UserStatus) {
-        if status != UserStatus::NotEnrolled {
-            self.change_status(owner, |known| status.max(known));
-        }
-    }
-
-    fn is_back(&self, owner: OwnerHead<'_>, left: &DepartureV1) -> bool {
-        let user = self
-            .locate(owner)
-            .and_then(|(source, position)| self.sources.get(source)?.roster.users().get(position));
-        user.is_some_and(|user| departure::is_back(left, &user.to_entry()))
-    }
-
-    fn change_status(&mut self, owner: OwnerHead<'_>, change: impl FnOnce(UserStatus) -> UserStatus) {
-        if let Some((source, position)) = self.locate(owner)
-            && let Some(known) =
-                self.sources.get_mut(source).and_then(|source| source.statuses.get_mut(position))
-        {
-            *known = change(*known);
-        }
+    fn find_mut(&mut self, owner: OwnerHead<'_>) -> Option<(&RosterUser, &mut Standing)> {
+        let (source, position) = self.locate(owner)?;
+        let source = self.sources.get_mut(source)?;
+        source.roster.users().get(position).zip(source.standings.get_mut(position))
     }
 
     /// Returns the index of the first source that has this user, and the user's position in its roster.
@@ -193,33 +198,51 @@ impl RealmUsers {
         sources.map(|source| Owner { resolver: source.spec.clone(), user_id: user.user_id.clone() })
     }
 
-    /// Returns the tokens of all these accounts, in any realm.
+    /// Returns the tokens of all these accounts in this realm, with their states.
     pub(super) fn tokens_of(
         &self,
-        state: &dyn StateRead,
+        cx: &mut Context<'_>,
         user: &RosterUser,
-    ) -> impl Iterator<Item = (Serial, Arc<TokenV1>)> {
-        self.owners(user)
-            .flat_map(move |owner| stored_tokens(state, state.index(&IndexKey::TokensOfOwner(owner)).1))
+    ) -> Vec<(Serial, Arc<TokenV1>, TokenState)> {
+        let (state, mut found) = (cx.view.untracked_state(), Vec::new());
+        let states = TokenStates::new(state, cx.facts.now);
+        for owner in self.owners(user) {
+            for (serial, token) in stored_tokens(state, state.index(&IndexKey::TokensOfOwner(owner)).1) {
+                let head = TokenHead::from(&*token);
+                if self.includes_token(&head) {
+                    let is_suspended = departure::find(cx, &serial, Some(&user.to_entry())).is_some();
+                    let token_state =
+                        states.of((serial.as_str(), &head), &state.usage(&serial), is_suspended);
+                    found.push((serial, token, token_state));
+                }
+            }
+        }
+        found
     }
 
     /// Returns the users that match the search and, unless `group` is empty, belong to that group.
     ///
     /// Accounts that are disabled in the directory appear only in searches, so that they do not lower the enrollment
     /// coverage.
-    pub(super) fn matching(&self, group: &str, now: UnixMillis) -> Vec<(&RosterUser, UserStatus)> {
+    pub(super) fn matching(&self, group: &str, now: UnixMillis) -> Vec<Member<'_>> {
         let mut found = Vec::new();
         for (index, source) in self.sources.iter().enumerate() {
             let members = (!group.is_empty()).then(|| source.roster.members(group));
-            for (position, (user, status)) in source.roster.users().iter().zip(&source.statuses).enumerate() {
-                let is_blocked =
+            for (position, (user, standing)) in
+                source.roster.users().iter().zip(&source.standings).enumerate()
+            {
+                let is_disabled =
                     user.account.is_disabled || user.account.expires_at.is_some_and(|end| end <= now);
                 if members.is_none_or(|members| members.binary_search(&position).is_ok())
-                    && !(is_blocked && self.words.folded.is_empty())
+                    && !(is_disabled && self.words.folded.is_empty())
                     && user.matches(&self.words.folded)
                     && self.earlier_account(index, user).is_none()
                 {
-                    found.push((user, if is_blocked { UserStatus::Disabled } else { *status }));
+                    found.push(Member {
+                        user,
+                        status: standing.status(is_disabled),
+                        has_token: standing.has_token,
+                    });
                 }
             }
         }

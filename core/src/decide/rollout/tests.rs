@@ -6,7 +6,6 @@ use super::invitations::{
     ChangeInvitationJob, JobChange, JobDetails, ListInvitationJobs, ShowInvitationJob, StartInvitations,
 };
 use super::sending::{Batch, Delivery, PrepareBatch, RecordDeliveries, due_jobs};
-use super::status::UserStatus::{self, Disabled, Enrolled, Invited, Locked, NotEnrolled};
 use super::user_list::{CountCoverage, ListUserStatus, UserFilter};
 use crate::decide::directory::user::UserParams;
 use crate::decide::fixtures::{add_policy, add_token, as_root, token_exists};
@@ -15,6 +14,7 @@ use crate::decide::selfservice::session::{InSession, SessionCredential};
 use crate::decide::stored::sessions::SessionKind;
 use crate::decide::test_state::TestState;
 use crate::decide::tokens::enrollment_link::Invite;
+use crate::decide::user_status::UserStatus::{self, Disabled, Enrolled, Invited, Locked, NotEnrolled};
 use crate::decision::Refusal;
 use crate::message::template::Content;
 use crate::record::{Channel, InvitationFailure, InvitationOptionsV1, JobPhase, Key, ProviderV1, Record};
@@ -187,8 +187,10 @@ fn coverage_counts_each_active_person_once() {
     site.entry("bob").account.is_disabled = true;
     site.0.unavailable_resolvers.insert(TestState::spec("guests"));
     let all = site.0.run(&CountCoverage).unwrap();
-    let found: Vec<_> =
-        all.iter().map(|realm| (realm.counts.enrolled, realm.counts.total(), realm.is_complete)).collect();
+    let found: Vec<_> = all
+        .iter()
+        .map(|realm| (realm.counts.get(Some(Enrolled)), realm.counts.total(), realm.is_complete))
+        .collect();
     assert_eq!(found, [(1, 1, true), (0, 0, false)]);
 }
 

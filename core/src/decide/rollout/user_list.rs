@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::realm_users::{self, RealmUsers, permitted_realms, realms_with_visible_status};
-use super::status::{StatusCounts, UserStatus};
+use super::realm_users::{self, Member, RealmUsers, permitted_realms, realms_with_visible_status};
 use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::check_length;
 use crate::decide::rights::{require_any_realm, require_realm};
+use crate::decide::tokens::state::TokenState;
+use crate::decide::user_status::{StatusCounts, UserStatus};
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{TokenHead, TokenType, UsageV1};
+use crate::record::TokenType;
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::resolver::roster::{Freshness, RosterUser};
 use crate::settings::LastAccess;
@@ -114,8 +115,10 @@ impl Request for ListUserStatus {
             page.unavailable_resolvers.extend(users.unavailable_resolvers.iter().cloned());
             page.truncated_resolvers.extend(users.truncated_resolvers().map(str::to_owned));
             let is_visible = with_status.contains(&users.realm);
-            for (user, status) in users.matching(group, cx.facts.now) {
-                *page.counts.count_mut(status) += u64::from(is_visible);
+            for Member { user, status, has_token } in users.matching(group, cx.facts.now) {
+                if is_visible {
+                    page.counts.add(status, has_token);
+                }
                 let status = is_visible.then_some(status);
                 if self.status.is_none() || self.status == status {
                     page.total += 1;
@@ -140,7 +143,7 @@ impl Request for ListUserStatus {
     }
 }
 
-fn row(cx: &Context<'_>, users: &RealmUsers, user: &RosterUser, status: Option<UserStatus>) -> UserRow {
+fn row(cx: &mut Context<'_>, users: &RealmUsers, user: &RosterUser, status: Option<UserStatus>) -> UserRow {
     let mut row = UserRow {
         realm: users.realm.clone(),
         user: user.clone(),
@@ -151,17 +154,9 @@ fn row(cx: &Context<'_>, users: &RealmUsers, user: &RosterUser, status: Option<U
     if status.is_none() {
         return row;
     }
-    let state = cx.view.untracked_state();
-    for (serial, token) in users.tokens_of(state, user) {
-        let (head, usage) = (TokenHead::from(&*token), state.usage(&serial));
-        let status = UserStatus::from_token(
-            state,
-            (serial.as_str(), &head),
-            &mut || UsageV1::clone(&usage),
-            cx.facts.now,
-        );
-        if users.includes_token(&head) && status != UserStatus::NotEnrolled {
-            row.last_login = row.last_login.max(usage.last_success_at);
+    for (serial, token, state) in users.tokens_of(cx, user) {
+        if state != TokenState::Pending {
+            row.last_login = row.last_login.max(cx.view.untracked_state().usage(&serial).last_success_at);
             row.tokens.push((token.token_type, serial));
         }
     }
@@ -193,8 +188,8 @@ impl Request for CountCoverage {
         let all = realm_users::load(cx, &realms, "", Freshness::Cached)?;
         let coverage = |users: RealmUsers| {
             let mut counts = StatusCounts::default();
-            for (_, status) in users.matching("", cx.facts.now) {
-                *counts.count_mut(status) += 1;
+            for member in users.matching("", cx.facts.now) {
+                counts.add(member.status, member.has_token);
             }
             let is_complete =
                 users.unavailable_resolvers.is_empty() && users.truncated_resolvers().next().is_none();

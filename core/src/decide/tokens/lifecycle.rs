@@ -1,6 +1,6 @@
 //! Removing, enabling, disabling, assigning and resetting tokens.
 
-use crate::decide::directory::known_logins::record_token_login;
+use crate::decide::directory::known_logins::{last_known_login, record_token_login};
 use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decision::{Refusal, Stop, required};
@@ -12,6 +12,7 @@ use super::enrollment_policies::{
     stored_pin,
 };
 use super::lost_device::is_lost;
+use super::pending::is_pending;
 use super::revocation::user::revoke_access;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::undo_journal;
@@ -21,6 +22,7 @@ use crate::decide::directory::subject;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
 use crate::decide::person::{departure, required};
 use crate::decide::pin::{store_device_pin, store_pin};
+use crate::decide::policy_lookup::resolve_owner;
 use crate::decide::rights::token_selection::{
     ChangeCount, ChangesTokens, Selection, UserChange, audit_serials, audit_tokens,
 };
@@ -46,7 +48,7 @@ pub struct Remove {
 /// `admin/enable` and `admin/disable`. The count includes tokens that were already in that state.
 ///
 /// Disabling by user also ends all of the user's sessions and invalidates their enrollment links, even if the user has
-/// no tokens. A lost token is enabled only by its exact serial.
+/// no tokens. A lost token, or one that its owner is still setting up, is enabled only by its exact serial.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetActive {
     pub selection: Selection,
@@ -62,6 +64,10 @@ pub struct Assign {
     pub user: UserParams,
     pub pin: Option<SecretText>,
 }
+
+/// Like [`Assign`], but takes no token from another user.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AssignUnowned(pub Assign);
 
 /// `admin/unassign`: removes a token's owner; the token stays in its realms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -176,7 +182,8 @@ impl Request for SetActive {
         let mut serials = selected.serials;
         if self.active {
             if self.selection.exact_serial().is_none() {
-                skip_lost_tokens(cx, &mut serials);
+                skip_tokens(cx, &mut serials, "lost", is_lost);
+                skip_tokens(cx, &mut serials, "unfinished", is_pending);
             }
             check_enable_limits(cx, &serials)?;
         } else {
@@ -205,12 +212,12 @@ impl Request for SetActive {
     }
 }
 
-fn skip_lost_tokens(cx: &mut Context<'_>, serials: &mut Vec<Serial>) {
+fn skip_tokens(cx: &mut Context<'_>, serials: &mut Vec<Serial>, kind: &str, is_kind: fn(&TokenV1) -> bool) {
     let selected = serials.len();
-    serials.retain(|serial| !cx.view.token(serial).is_some_and(|token| is_lost(&token)));
+    serials.retain(|serial| !cx.view.token(serial).is_some_and(|token| is_kind(&token)));
     if serials.len() < selected {
         audit_serials(cx, serials);
-        cx.note(&format!("lost tokens left disabled: {}", selected - serials.len()));
+        cx.note(&format!("{kind} tokens left disabled: {}", selected - serials.len()));
     }
 }
 
@@ -270,6 +277,39 @@ impl Request for Assign {
         undo_journal::record(cx, UndoAction::Reassign);
         cx.audit.success = true;
         Ok(u32::try_from(serials.len()).unwrap_or(u32::MAX))
+    }
+}
+
+impl Request for AssignUnowned {
+    type Reply = u32;
+
+    fn queue_key(&self) -> Option<String> {
+        self.0.queue_key()
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<u32, Stop> {
+        let serials = to_serials(&self.0.serials);
+        // Only someone who may reassign the token learns whose it is.
+        require_permission_for_tokens(cx, &admin::ASSIGN, &serials)?;
+        let user = identify_user(cx, &self.0.user)?;
+        for serial in &serials {
+            let token = cx.existing_token(serial)?;
+            let Some(owner) = &token.owner else { continue };
+            if let UserResolution::Known(user) = &user
+                && user.matches_owner(owner)
+                && departure::find(cx, serial, Some(&user.entry)).is_none()
+            {
+                continue;
+            }
+            let login = match last_known_login(cx, serial) {
+                Some(login) => login,
+                None => resolve_owner(cx, &token)?.map_or("another user".to_owned(), |owner| owner.login),
+            };
+            let problem =
+                format!("token {serial} belongs to {login}; to take it away, reassign it on its page");
+            return Err(Refusal::Conflict(problem).into());
+        }
+        self.0.decide(cx)
     }
 }
 

@@ -1,5 +1,9 @@
 //! `admin/losttoken`: issues a temporary replacement for a lost token.
 
+mod submission;
+
+use self::submission::RECEIPT_KEY;
+pub use self::submission::Submission;
 use crate::decide::foreign_pin;
 use crate::decide::messages::compose::{Recipient, providers};
 use crate::record::{Channel, InfoValue, Pin, TokenType, TokenV1};
@@ -17,6 +21,7 @@ use crate::decide::person::factor::has_completed_enrollment;
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::clear_failures;
+use crate::decide::usage::limits::find_exceeded_limit;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::enrollment::{LOST_TOKEN_PW_CONTENTS, LOST_TOKEN_PW_LEN, LOST_TOKEN_VALID};
@@ -51,6 +56,8 @@ pub struct LostToken {
     pub max_logins: Option<NonZeroU32>,
     /// Fails instead of falling back to a password.
     pub requires_message: bool,
+    /// The form that asks for the replacement. If it has done so before, it gets the same one.
+    pub submission: Option<Submission>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -109,23 +116,30 @@ impl Request for LostToken {
         let ReplacementRules { length, character_classes: contents, validity } =
             replacement_rules(cx, &lost)?;
         let serial = serial::parse(&format!("lost{lost_serial}"))?;
-        if cx.view.token(&serial).is_some() {
+        let existing = cx.view.token(&serial);
+        if existing.is_some() {
             // A replacement token may already exist, and may since have been assigned to another user.
             require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&serial))?;
         }
-        let password = random::generate(&mut cx.random, length, &random::alphabet(&contents));
+        let mut receipt =
+            self.submission.as_ref().map(|form| form.receipt(cx, existing.as_deref())).transpose()?;
+        let source = receipt.as_mut().map_or(&mut cx.random, |receipt| &mut receipt.random);
+        let password = random::generate(source, length, &random::alphabet(&contents));
         let (token_type, init, display_text) = self.choose_replacement(&owner, password);
-        let channels = [(TokenType::Sms, Channel::Sms), (TokenType::Email, Channel::Email)];
-        if let Some((_, channel)) = channels.into_iter().find(|(sent, _)| *sent == token_type) {
-            // Check that a provider exists. Otherwise the owner would be locked out, waiting for a message.
-            let recipient = Recipient::resolve(cx, None, &lost)?;
-            providers(cx, channel, &recipient)?;
-        } else if self.requires_message {
-            let missing = if self.kind.as_deref() == Some("sms") { "mobile number" } else { "email address" };
-            return Err(
-                Refusal::Conflict(format!("the user has no {missing}; choose another replacement")).into()
-            );
+        let copies_pin = lost.token_type != TokenType::Spass;
+        let reply = |valid_until| Replacement {
+            serial: serial.clone(),
+            token_type: token_type.stored_name(),
+            password: display_text,
+            end_date: format_validity(valid_until),
+            valid_until,
+            copies_pin,
+        };
+        if let Some(issued) = existing.filter(|_| receipt.as_ref().is_some_and(|receipt| receipt.is_repeated))
+        {
+            return end_of_repeated(cx, &serial, &issued).map(reply);
         }
+        self.require_delivery(cx, token_type, &lost)?;
         let end = expiry_time(validity, cx.facts.now)
             .ok_or_else(|| Refusal::Conflict("lostTokenValid is too large".to_owned()))?;
         let end = self
@@ -135,26 +149,60 @@ impl Request for LostToken {
         let revoked = lost_device::revoke_all(cx, &lost_serial, &self.also)?;
         let methods = method_names(cx, &revoked);
         cx.intent = TokenIntent::Replacement(lost_serial.clone());
-        let end_date = format_validity(end);
-        let copies_pin = lost.token_type != TokenType::Spass;
         let pin = if copies_pin { Some(copy_pin(cx, &lost_serial, &lost, &serial)?) } else { None };
         replace(cx, &serial, &lost, token_type, &init, |token| {
             token.description = format!("temporary replacement for {lost_serial}").into();
             token_info::set_text(&mut token.info, REPLACED_METHODS, &methods);
             token.pin = pin.unwrap_or_default();
-            token.info.insert("validity_period_end".into(), InfoValue::Text(end_date.as_str().into()));
+            token_info::set_text(&mut token.info, "validity_period_end", &format_validity(end));
+            token.info.remove(RECEIPT_KEY);
+            token
+                .info
+                .extend(receipt.map(|receipt| (RECEIPT_KEY.into(), InfoValue::Text(receipt.text.into()))));
             if let Some(logins) = self.max_logins {
                 token.info.insert("count_auth_success_max".into(), InfoValue::Integer(logins.get().into()));
             }
         })?;
         cx.note(&format!("replaced by {serial}"));
         cx.audit.success = true;
-        let token_type = token_type.stored_name();
-        Ok(Replacement { serial, token_type, password: display_text, end_date, valid_until: end, copies_pin })
+        Ok(reply(end))
     }
 }
 
+/// Returns the end of a replacement that is shown again. Fails if it no longer works.
+fn end_of_repeated(cx: &mut Context<'_>, serial: &Serial, issued: &TokenV1) -> Result<UnixMillis, Stop> {
+    let works =
+        issued.active && find_exceeded_limit(issued, &cx.view.usage(serial), cx.facts.now) == Ok(None);
+    let end = token_info::read_date(&issued.info, "validity_period_end").ok().flatten().filter(|_| works);
+    let problem =
+        format!("this form has issued token {serial}, which no longer works; confirm again to renew it");
+    let end = end.ok_or(Refusal::Conflict(problem))?;
+    cx.note(&format!("replacement {serial} shown again"));
+    cx.audit.success = true;
+    Ok(end)
+}
+
 impl LostToken {
+    fn require_delivery(
+        &self,
+        cx: &mut Context<'_>,
+        token_type: TokenType,
+        lost: &TokenV1,
+    ) -> Result<(), Stop> {
+        let channels = [(TokenType::Sms, Channel::Sms), (TokenType::Email, Channel::Email)];
+        if let Some((_, channel)) = channels.into_iter().find(|(sent, _)| *sent == token_type) {
+            // Check that a provider exists. Otherwise the owner would be locked out, waiting for a message.
+            let recipient = Recipient::resolve(cx, None, lost)?;
+            providers(cx, channel, &recipient)?;
+        } else if self.requires_message {
+            let missing = if self.kind.as_deref() == Some("sms") { "mobile number" } else { "email address" };
+            return Err(
+                Refusal::Conflict(format!("the user has no {missing}; choose another replacement")).into()
+            );
+        }
+        Ok(())
+    }
+
     /// Chooses the replacement and returns it with the password or hint to display. Falls back to a password if there
     /// is no email address or mobile number.
     fn choose_replacement(&self, owner: &UserEntry, password: SecretText) -> (TokenType, Init, SecretText) {

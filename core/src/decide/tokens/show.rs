@@ -10,7 +10,6 @@ mod owner_names;
 mod pagination;
 mod row;
 mod sorting;
-mod status;
 mod streaming;
 
 use std::cell::LazyCell;
@@ -18,10 +17,10 @@ use std::collections::BTreeSet;
 use std::ops::{ControlFlow, Deref};
 use std::sync::Arc;
 
+use super::state::{StateCounts, TokenState, TokenStates};
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
-use crate::decide::person::factor::stored_awaits_setup;
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::facts::{LongList, Question, SerialPage};
 use crate::decision::{Refusal, Stop};
@@ -32,7 +31,6 @@ use crate::text::wildcard::matches_pattern;
 use crate::user::{Owner, RealmName, Serial};
 
 pub use row::{InfoView, OWNER_UNAVAILABLE, RowUser, TokenRow};
-pub use status::{GroupCounts, TokenGroup};
 pub use streaming::{LargePage, NextRows, ROWS_MAX, Rows, StreamTokens};
 
 pub(crate) use filter::NO_USER_INFO;
@@ -72,7 +70,7 @@ pub struct ShowTokens {
     pub allow_page_past_end: bool,
     /// If set, tokens are counted by state, and only tokens in these states are listed. An empty list selects all
     /// states.
-    pub groups: Option<Vec<TokenGroup>>,
+    pub states: Option<Vec<TokenState>>,
     /// Owners whose names match the text filter. Their tokens match as well.
     pub matching_owners: Vec<Owner>,
 }
@@ -88,7 +86,7 @@ pub struct TokenPage<R = Vec<TokenRow>> {
     /// The 1-based number of this page.
     pub page: u64,
     /// Token counts by state, if requested.
-    pub groups: GroupCounts,
+    pub counts: StateCounts,
     /// Says why owners or tokens may be missing.
     pub warnings: Vec<String>,
 }
@@ -130,15 +128,15 @@ impl<R> TokenPage<R> {
             page_size: page.size,
             tokens: page.tokens,
             page: page.number,
-            groups: GroupCounts(page.counts_by_state),
+            counts: StateCounts(page.counts_by_state),
             warnings: cx.outage_warnings(),
         }
     }
 
     /// Converts the rows, keeping the pagination fields.
     pub fn map<T>(self, convert: impl FnOnce(R) -> T) -> TokenPage<T> {
-        let Self { rows, pages, page_size, tokens, page, groups, warnings } = self;
-        TokenPage { rows: convert(rows), pages, page_size, tokens, page, groups, warnings }
+        let Self { rows, pages, page_size, tokens, page, counts, warnings } = self;
+        TokenPage { rows: convert(rows), pages, page_size, tokens, page, counts, warnings }
     }
 }
 
@@ -173,7 +171,7 @@ impl ShowTokens {
         let orphans = match leavers {
             Some(filter @ (LeaverFilter::Orphaned | LeaverFilter::Suspended)) => {
                 let owned =
-                    self.candidates(cx, &owners, (sort_by, usize::MAX), &passes, &mut GroupCounts::default());
+                    self.candidates(cx, &owners, (sort_by, usize::MAX), &passes, &mut StateCounts::default());
                 Some(leaver_filter::confirm(cx, filter, owned)?)
             }
             Some(LeaverFilter::Unused(_)) | None => None,
@@ -183,8 +181,8 @@ impl ShowTokens {
         };
         let needs_permit = use_permits && self.may_be_large(cx) && !cx.has_permit(LongList::Tokens);
         let limit = if needs_permit { ROWS_MAX } else { usize::MAX };
-        let mut groups = GroupCounts::default();
-        let mut found = self.candidates(cx, &owners, (sort_by, limit), &passes, &mut groups);
+        let mut counts = StateCounts::default();
+        let mut found = self.candidates(cx, &owners, (sort_by, limit), &passes, &mut counts);
         if found.len() > limit {
             return Err(Stop::Ask(Question::ListPermit { list: LongList::Tokens, page: None }));
         }
@@ -195,7 +193,7 @@ impl ShowTokens {
         sorting::sort_page(&configuration, &mut found, order, range.clone());
         let serials = found.get(range).unwrap_or_default().iter().map(|token| token.serial.into()).collect();
         cx.audit.success = true;
-        Ok(Arc::new(SerialPage { serials, counts_by_state: groups.0, outages: cx.outages.clone(), ..page }))
+        Ok(Arc::new(SerialPage { serials, counts_by_state: counts.0, outages: cx.outages.clone(), ..page }))
     }
 }
 
@@ -255,21 +253,6 @@ impl ShowTokens {
             && is_match(&self.resolver_name, |owner| name_from_spec(owner.resolver.as_str()))
     }
 
-    /// Adds the token to the per-state counts and returns true if it passes the state filter.
-    fn count_and_filter_state(
-        &self,
-        cx: &Context<'_>,
-        (serial, token): (&str, &TokenHead<'_>),
-        usage: LazyUsage<'_>,
-        groups: &mut GroupCounts,
-    ) -> bool {
-        let Some(requested) = &self.groups else { return true };
-        let group = TokenGroup::from_token(token, usage, cx.facts.now)
-            .or_pending(|| stored_awaits_setup(cx.view.untracked_state(), serial, token));
-        groups.add(group);
-        requested.is_empty() || requested.contains(&group)
-    }
-
     /// Returns the tokens that match `serial`, the owner filter and the `passes` predicate, sorted by serial. Stops
     /// once `limit` is exceeded.
     fn candidates<'a>(
@@ -278,19 +261,24 @@ impl ShowTokens {
         owners: &OwnerFilter,
         (sort_by, limit): (SortBy, usize),
         passes: &dyn Fn(&str, &TokenHead<'_>) -> bool,
-        groups: &mut GroupCounts,
+        counts: &mut StateCounts,
     ) -> Vec<Candidate<'a>> {
         let (state, now) = (cx.view.untracked_state(), cx.facts.now);
         let requested = self.serial.as_deref().filter(|serial| !serial.is_empty());
-        let mut found = Vec::new();
+        let (mut found, states) = (Vec::new(), LazyCell::new(|| TokenStates::for_scan(state, now)));
         let mut consider = |serial: &'a str, created: u64, token: &TokenHead<'a>, read: ReadUsage<'_>| {
             let usage = LazyCell::new(read);
             let usage: LazyUsage<'_> = &usage;
+            let token_state =
+                LazyCell::new(|| states.of((serial, token), usage, states.has_departure(serial)));
             if requested.is_none_or(|pattern| matches_pattern(pattern, serial))
                 && passes(serial, token)
-                && self.count_and_filter_state(cx, (serial, token), usage, groups)
+                && self.states.as_ref().is_none_or(|listed| {
+                    counts.add(*token_state);
+                    listed.is_empty() || listed.contains(&token_state)
+                })
             {
-                let (rank, text) = sort_by.sort_key(token, usage, now);
+                let (rank, text) = sort_by.sort_key(token, usage, &token_state, now);
                 found.push(Candidate { serial, created, owner: token.owner, rank, text });
             }
             if found.len() > limit { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }

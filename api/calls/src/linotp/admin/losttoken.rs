@@ -55,6 +55,7 @@ pub(crate) async fn losttoken(call: Call) -> Result<Reply, Failure> {
     let also = params.text("also").unwrap_or_default().split(',').map(str::trim);
     let request = LostToken {
         requires_message: false,
+        submission: None,
         serial: params.get_owned("serial"),
         kind: params.get_owned("type"),
         email: params.get_owned("email"),

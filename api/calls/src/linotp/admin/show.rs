@@ -5,7 +5,7 @@ use std::io;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, Number, OneOf, Text, USER, optional, value};
+use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Number, OneOf, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::date::http_date;
@@ -92,6 +92,7 @@ pub(crate) const SHOW: Doc =
                 optional("page", Number, "page number, starting at 1; omit for all rows"),
                 optional("pagesize", Number, "tokens per page"),
                 optional("user_fields", Text, "comma-separated owner attributes to include"),
+                optional("state", Flag, "Tessera extension: adds each token's state to JSON replies, as `state`"),
                 optional("outform", OneOf(&["json", "csv"]), "reply format"),
                 optional(
                     "tokeninfo_format",
@@ -114,8 +115,9 @@ pub(crate) const SHOW: Doc =
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let csv = call.params.text("outform") == Some("csv");
     let structured = call.params.text("tokeninfo_format") == Some("json");
+    let has_state = call.params.is_set("state");
     let page = list_tokens(&call, parse_request(&call)).await?;
-    Ok(if csv { csv_reply(page) } else { json_reply(page, structured) })
+    Ok(if csv { csv_reply(page) } else { json_reply(page, structured, has_state) })
 }
 
 fn parse_request(call: &Call) -> ShowTokens {
@@ -139,11 +141,11 @@ fn user_fields(params: &Params) -> Vec<String> {
     fields.filter(|field| !field.is_empty()).map(str::to_owned).collect()
 }
 
-fn json_reply(page: TokenPage<TokenRows>, structured: bool) -> Reply {
+fn json_reply(page: TokenPage<TokenRows>, structured: bool, has_state: bool) -> Reply {
     let resultset =
         ResultSet { pages: page.pages, pagesize: page.page_size, tokens: page.tokens, page: page.page };
     let should_stream = page.rows.should_stream;
-    let data = page.rows.map_lazily(move |row| Members(json_fields(row, structured)));
+    let data = page.rows.map_lazily(move |row| Members(json_fields(row, structured, has_state)));
     reply::list_with_warnings(should_stream, Listing { data, resultset }, page.warnings)
 }
 
@@ -155,10 +157,12 @@ fn csv_reply(page: TokenPage<TokenRows>) -> Reply {
 
 /// Builds a token's JSON fields. The lock expiry appears only for locked tokens, and never in CSV, where scripts rely
 /// on the column count.
-fn json_fields(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
+fn json_fields(row: TokenRow, structured: bool, has_state: bool) -> Vec<(String, Cell)> {
     let locked_until = row.locked_until.map(http_date);
     let former_username = row.user.former_username.clone();
+    let state = has_state.then(|| row.state.name().to_owned());
     let mut members = record(row, structured);
+    members.extend(state.map(|name| ("state".to_owned(), Cell::Text(name))));
     members.extend(former_username.map(|name| ("User.former_username".to_owned(), Cell::Text(name))));
     members.extend(locked_until.map(|end| ("LinOtp.LockedUntil".to_owned(), Cell::Text(end))));
     members
@@ -227,7 +231,8 @@ fn base_fields(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
-    use tessera_core::decide::tokens::show::{GroupCounts, InfoView, RowUser, TokenGroup};
+    use tessera_core::decide::tokens::show::{InfoView, RowUser};
+    use tessera_core::decide::tokens::state::{StateCounts, TokenState};
     use tessera_core::time::UnixMillis;
     use tessera_core::user::{Owner, RealmName, ResolverSpec, Serial, UserId};
 
@@ -269,7 +274,7 @@ mod tests {
                     ("username".to_owned(), "alice".to_owned()),
                 ],
             },
-            group: TokenGroup::Ready,
+            state: TokenState::Ready,
         }
     }
 
@@ -280,14 +285,14 @@ mod tests {
             page_size: 5,
             tokens: 20,
             page: 2,
-            groups: GroupCounts::default(),
+            counts: StateCounts::default(),
             warnings: Vec::new(),
         }
     }
 
     #[test]
     fn token_record_matches_linotp() {
-        let reply = json_reply(page(vec![row()]), false);
+        let reply = json_reply(page(vec![row()]), false, false);
         let value: Value = serde_json::from_slice(&reply.body).unwrap();
         let value = &value["result"]["value"];
         assert_eq!(value["resultset"], json!({"pages": 4, "pagesize": 5, "tokens": 20, "page": 2}));
@@ -304,7 +309,7 @@ mod tests {
                 "User.userid": "1001", "User.description": "", "User.email": "alice@example.com"
             })
         );
-        let reply = json_reply(page(vec![row()]), true);
+        let reply = json_reply(page(vec![row()]), true, false);
         let value: Value = serde_json::from_slice(&reply.body).unwrap();
         assert_eq!(value["result"]["value"]["data"][0]["LinOtp.TokenInfo"], json!({}));
     }
@@ -312,7 +317,7 @@ mod tests {
     #[test]
     fn lock_expiry_appears_only_in_json_for_locked_tokens() {
         let locked = TokenRow { locked_until: Some(UnixMillis::from_seconds(1_795_293_016)), ..row() };
-        let reply = json_reply(page(vec![locked.clone(), row()]), false);
+        let reply = json_reply(page(vec![locked.clone(), row()]), false, false);
         let value: Value = serde_json::from_slice(&reply.body).unwrap();
         let rows = &value["result"]["value"]["data"];
         assert_eq!(rows[0]["LinOtp.LockedUntil"], json!("Sat, 21 Nov 2026 20:30:16 GMT"));

@@ -40,6 +40,7 @@ impl JsonSchema for TokenRecord {
             "User.former_username": text,
             "User.userid": text,
             "User.description": text,
+            "state": text,
         });
         let names = properties.as_object().into_iter().flat_map(serde_json::Map::keys);
         let required: Vec<_> =

@@ -21,6 +21,7 @@ use tessera_core::decide::login::diagnosis::{
 };
 use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::UnfamiliarAttempts;
+use tessera_core::decide::user_status::UserStatus;
 use tessera_node::audit::CheckedAuditRow;
 
 #[derive(Serialize, JsonSchema)]
@@ -53,6 +54,9 @@ struct LoginDiagnosisResponse {
     /// Absent if the login means nobody.
     #[serde(skip_serializing_if = "Option::is_none")]
     person: Option<PersonState>,
+    /// The user's status, as `/admin/userstatus` lists it. Absent if there is no such user, or an outage may hide their tokens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    status: Option<&'static str>,
     user: String,
     realm: Option<String>,
     /// Settings and policy actions that let unknown users, or users without a token, log in.
@@ -200,6 +204,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         has_former_factor,
         linked_resolver,
         person,
+        status,
         rules,
         tokens,
         logins,
@@ -219,6 +224,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         password_problem: password_problem.map(DiagnosisReason::name),
         hash_problem: hash_problem.as_ref().map(ToString::to_string),
         person: person.map(PersonState::from),
+        status: status.map(UserStatus::name),
         user: login,
         realm: realm.map(|realm| realm.to_string()),
         rules,

@@ -12,7 +12,7 @@ use tessera_api_http::endpoint_doc::{Content, Doc, Number, OneOf, Text, optional
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply, quoted_cell};
-use tessera_api_ops::reporting::{date_param, visible_reports};
+use tessera_api_ops::reporting::{DAY_MS, date_param, visible_reports};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::tokens::show::ROWS_MAX;
@@ -72,6 +72,7 @@ pub(crate) const SHOW_DOC: Doc =
             REALMS,
             optional("status", Text, "comma-separated states (default: all)"),
             optional("date", Text, "earliest report date, `YYYY-MM-DD`"),
+            optional("until", Text, "Tessera extension: last report date, `YYYY-MM-DD`"),
             optional("sortby", OneOf(&SORTABLE_COLUMNS), "column to sort by (default: `timestamp`)"),
             optional("sortdir", OneOf(&["asc", "desc"]), "sort direction"),
             optional("page", Number, "page number, starting at 1; omit for all rows"),
@@ -88,6 +89,7 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let statuses = requested_statuses(params, "*")?;
     let since = date_param(params, "date")?.unwrap_or_default();
+    let end = date_param(params, "until")?.map(|day| day.plus_seconds(DAY_MS / 1000));
     let page = params.number::<usize>("page")?.map(|page| page.max(1));
     let size = params.number::<usize>("pagesize")?.filter(|size| *size > 0);
     let sort = params.non_empty("sortby").unwrap_or("timestamp").to_owned();
@@ -101,7 +103,7 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let (_, reports) = visible_reports(&call, &SHOW, &statuses).await?;
     let mut order = SortIndex::default();
     let add_report = |number, report: ReportRowV1| {
-        if report.at >= since {
+        if report.at >= since && end.is_none_or(|end| report.at < end) {
             order.add(number, &report, &sort);
         }
     };

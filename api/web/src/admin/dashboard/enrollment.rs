@@ -6,11 +6,12 @@ use std::collections::BTreeMap;
 use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::rollout::status::StatusCounts;
 use tessera_core::decide::rollout::user_list::RealmCoverage;
+use tessera_core::decide::user_status::{StatusCounts, UserStatus};
 use tessera_core::record::TokenType;
 
 use super::card::{card, empty_note, key_figure, percent, ranking_item, share_bar};
+use crate::admin::user_list::view::status_label;
 use crate::components::form::url_encode;
 use crate::components::loaded::Loaded;
 use crate::components::status::StatusStyle;
@@ -25,13 +26,16 @@ pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverag
         let figure = if is_complete || sum(|counts| counts.total()) > 0 { figure } else { "?" };
         coverage.render(language, |_| key_figure(Some(url), figure, caption))
     };
-    let (enrolled, total) = (sum(|counts| counts.token_holders()), sum(|counts| counts.total()));
+    let (enrolled, total) = (sum(|counts| counts.token_holders), sum(|counts| counts.total()));
     let (part, whole) = (language.number(enrolled), language.number(total));
     let caption = say!(language, "{part} of {whole} users", "{part} von {whole} Benutzern");
     let enrolled = figure("/manage/users", &percent(language, enrolled, total), &caption);
     let caption = language.say("After too many failed logins", "Nach zu vielen Fehlversuchen");
-    let locked =
-        figure("/manage/users?status=locked", &language.number(sum(|counts| counts.locked)), caption);
+    let locked = figure(
+        "/manage/users?status=locked",
+        &language.number(sum(|counts| counts.get(Some(UserStatus::Locked)))),
+        caption,
+    );
     html! {
         (card("enrolled", language.say("Users with a token", "Benutzer mit Token"), &enrolled))
         (card("locked", language.say("Locked users", "Gesperrte Benutzer"), &locked))
@@ -52,23 +56,17 @@ pub(super) fn coverage_card(language: Language, coverage: &Loaded<Vec<RealmCover
 
 fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: &RealmCoverage) -> Html {
     let url = format!("/manage/users?realm={}", url_encode(realm.as_str()));
-    let statuses = [
-        ("enrolled", counts.enrolled, language.say("enrolled", "eingerichtet")),
-        ("invited", counts.invited, language.say("invited", "eingeladen")),
-        ("not_enrolled", counts.not_enrolled, language.say("not enrolled", "ohne Token")),
-        ("locked", counts.locked, language.say("locked", "gesperrt")),
-        ("disabled", counts.disabled, language.say("disabled", "deaktiviert")),
-    ];
     html! {
         li {
             a.entry href=(url) {
                 span { (realm) } " "
-                b { (language.number(counts.token_holders())) (language.say(" of ", " von ")) (language.number(counts.total())) }
+                b { (language.number(counts.token_holders)) (language.say(" of ", " von ")) (language.number(counts.total())) }
             }
-            (share_bar(counts.token_holders(), counts.total()))
+            (share_bar(counts.token_holders, counts.total()))
             p.breakdown.small.soft {
-                @for (status, count, label) in statuses {
-                    @if count > 0 { a href={ (url) "&status=" (status) } { (language.number(count)) " " (label) } }
+                @for status in UserStatus::ALL {
+                    @let (count, label) = (counts.get(Some(status)), status_label(language, status).1.to_lowercase());
+                    @if count > 0 { a href={ (url) "&status=" (status.name()) } { (language.number(count)) " " (label) } }
                 }
                 @if !is_complete { (StatusStyle::Warn.badge(&incomplete_label(language))) }
             }

@@ -11,8 +11,9 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
-use tessera_core::decide::tokens::lifecycle::Assign;
-use tessera_core::decide::tokens::show::{ShowTokens, TokenGroup};
+use tessera_core::decide::tokens::lifecycle::{Assign, AssignUnowned};
+use tessera_core::decide::tokens::show::ShowTokens;
+use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
@@ -111,7 +112,7 @@ async fn next_serial(call: &Call, method: EnrollMethod) -> Result<String, Failur
 
 async fn unassigned_serials(call: &Call) -> Result<Vec<String>, Failure> {
     let show = ShowTokens {
-        groups: Some(vec![TokenGroup::Unassigned]),
+        states: Some(vec![TokenState::Unassigned]),
         page: Some("1".to_owned()),
         page_size: Some(MAX_SUGGESTIONS.to_string()),
         sort_by: Some("TokenSerialnumber".to_owned()),
@@ -310,7 +311,8 @@ async fn assign(call: &Call) -> Result<Reply, Failure> {
     };
     let serial = otp_match.unwrap_or(submitted);
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
-    call.run_as_action("admin/assign", Assign { serials: vec![serial.clone()], user, pin: None }).await?;
+    let request = AssignUnowned(Assign { serials: vec![serial.clone()], user, pin: None });
+    call.run_as_action("admin/assign", request).await?;
     Ok(Flash::new("assign", &serial).redirect_to(call, &user_url(&realm, &login)))
 }
 

@@ -5,14 +5,16 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::rollout::invitations::{EMAILS_PER_MINUTE_MAX, REMINDERS_MAX, VALID_DAYS_MAX};
 use tessera_core::decide::rollout::method_check::MethodProblem;
-use tessera_core::decide::rollout::status::UserStatus;
 use tessera_core::decide::rollout::user_list::{UserFilter, UserStatusPage};
+use tessera_core::decide::user_status::UserStatus;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InvitationOptionsV1, TokenType};
 use tessera_core::user::RealmName;
 
 use super::view::{method_name, parent_links};
-use crate::admin::user_list::view::{filter_query, list_url, resolver_warnings};
+use crate::admin::user_list::view::{
+    filter_query, group_input, group_suggestions, list_url, resolver_warnings,
+};
 use crate::components::form::problem_text;
 use crate::components::{Form, Note, Tone, button, field, hidden_input};
 
@@ -89,11 +91,25 @@ impl InvitationForm<'_> {
                 }
                 (resolver_warnings(language, self.recipients))
                 (self.missing_configuration(language))
+                (self.group_form(language))
                 (self.summary(language))
                 @if !self.methods.is_empty() && self.methods.iter().all(Method::is_unavailable) {
                     (self.no_method(language))
                 } @else if self.has_public_url && self.has_email_provider && self.email_count() > 0 {
                     (Form { action: "/manage/invitations/new", csrf: self.csrf }.wrap("question", &self.fields(language)))
+                }
+            }
+        }
+    }
+
+    fn group_form(&self, language: Language) -> Html {
+        let UserFilter { realm, group, search } = self.filter;
+        html! {
+            @if !self.recipients.groups.is_empty() || !group.is_empty() {
+                form.filters action="/manage/invitations/new" {
+                    (hidden_input("realm", realm)) (hidden_input("q", search))
+                    (group_input(language, group))
+                    (group_suggestions(self.recipients))
                 }
             }
         }

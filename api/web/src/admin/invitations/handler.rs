@@ -7,8 +7,8 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::{invitations, user_status};
 use tessera_core::decide::rollout::invitations::{JobChange, ListInvitationJobs, ShowInvitationJob};
 use tessera_core::decide::rollout::method_check::CheckMethod;
-use tessera_core::decide::rollout::status::UserStatus;
-use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
+use tessera_core::decide::rollout::user_list::{ListUserStatus, UserFilter, UserRow};
+use tessera_core::decide::user_status::UserStatus;
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::admin::init_action_name;
 use tessera_core::record::{Channel, TokenType};
@@ -54,6 +54,21 @@ async fn check_methods(
     Ok(methods)
 }
 
+/// Returns a realm in which a matching user needs an invitation, preferably the default realm.
+async fn first_realm(call: &Call, filter: &UserFilter, realms: &[&RealmName]) -> Option<RealmName> {
+    let (default, mut realms) = (call.shared.node.configuration().settings.default_realm(), realms.to_vec());
+    realms.sort_by_key(|realm| Some(*realm) != default.as_ref());
+    for realm in realms.iter().filter(|_| realms.len() > 1) {
+        let filter = UserFilter { realm: realm.to_string(), ..filter.clone() };
+        let request =
+            ListUserStatus { filter, status: Some(UserStatus::NotEnrolled), ..ListUserStatus::default() };
+        if call.run_as_action(user_status::AUDIT_ACTION, request).await.is_ok_and(|found| found.total > 0) {
+            return Some((*realm).clone());
+        }
+    }
+    realms.first().copied().cloned()
+}
+
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Users).await?;
     let jobs = call.run_as_action("admin/invitations/list", ListInvitationJobs).await?;
@@ -83,11 +98,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         ctx.realms().filter(|realm| !permitted_types(&ctx, realm).is_empty()).collect();
     let mut filter = user_status::read_filter(&call.params);
     let realm = if filter.realm.is_empty() {
-        configuration
-            .settings
-            .default_realm()
-            .filter(|realm| realms.contains(&realm))
-            .or_else(|| realms.first().copied().cloned())
+        first_realm(&call, &filter, &realms).await
     } else {
         Some(configuration.canonical_realm(&filter.realm)).filter(|realm| realms.contains(&realm))
     };

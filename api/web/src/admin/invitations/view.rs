@@ -5,8 +5,8 @@ use std::sync::Arc;
 use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::rollout::status::UserStatus;
 use tessera_core::decide::rollout::user_list::UserFilter;
+use tessera_core::decide::user_status::UserStatus;
 use tessera_core::record::{InvitationFailure, InvitationJobV1, JobPhase, TokenType};
 use tessera_core::time::UnixMillis;
 

@@ -119,7 +119,7 @@ async fn add_enrolled_users(call: &Call, rows: &mut [(String, RealmCounts)]) -> 
         return EnrolledUsers::Unknown;
     };
     let sum = |realms: &[RealmCoverage]| match realms.iter().all(|realm| realm.is_complete) {
-        true => EnrolledUsers::Counted(realms.iter().map(|realm| realm.counts.token_holders()).sum()),
+        true => EnrolledUsers::Counted(realms.iter().map(|realm| realm.counts.token_holders).sum()),
         false => EnrolledUsers::Unknown,
     };
     realms.retain(|found| rows.iter().any(|(name, _)| name == found.realm.as_str()));

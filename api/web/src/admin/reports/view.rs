@@ -99,8 +99,8 @@ impl Reports<'_> {
             div.work.person.settings.reports {
                 div.head {
                     h1 { (language.say("Reports", "Berichte")) }
-                    @if let Some(past) = self.trend.filter(|past| past.may_export) {
-                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}", url_encode(&past.from)), None, language.say("Export CSV", "CSV exportieren")))
+                    @if let Some(past) = self.trend.filter(|past| past.may_export && past.has_data()) {
+                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}&until={}", url_encode(&past.from), url_encode(&past.to)), None, language.say("Export CSV", "CSV exportieren")))
                     }
                 }
                 (alert(self.problem))
@@ -174,13 +174,16 @@ impl Reports<'_> {
 }
 
 impl TrendSection {
+    fn has_data(&self) -> bool {
+        self.trends.iter().any(|trend| trend.all_time_peak.is_some())
+    }
+
     fn render(&self, language: Language, csrf: &str) -> Html {
-        let has_data = self.trends.iter().any(|trend| trend.all_time_peak.is_some());
         html! {
             section #past {
                 div.head { h2 { (language.say("Over time", "Verlauf")) } }
                 @if self.is_recorded == Some(false) { (reporting_disabled_note(language)) }
-                @if has_data {
+                @if self.has_data() {
                     (self.filter_form(language))
                     (self.table(language))
                     (self.steps(language))
@@ -191,7 +194,7 @@ impl TrendSection {
                 }
                 @if let Some(day) = &self.purge_before {
                     (purge_dialog(language, day, csrf))
-                } @else if self.may_purge && has_data {
+                } @else if self.may_purge && self.has_data() {
                     p { (button("stop", &format!("{PAGE}?ask=forget"), None, language.say("Delete old data…", "Alte Daten löschen…"))) }
                 }
             }

@@ -372,7 +372,7 @@ impl ImportResult {
             );
         }
         let buttons = html! {
-            (button("main", "/manage/tokens?show=stock", None, language.say("Unassigned tokens", "Nicht zugewiesene Token")))
+            (button("main", "/manage/tokens?show=unassigned", None, language.say("Unassigned tokens", "Nicht zugewiesene Token")))
             (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import another file", "Weitere Datei importieren")))
         };
         let tone = match (imported + self.unchanged, self.skipped) {

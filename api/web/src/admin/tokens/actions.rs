@@ -7,7 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::{self, Params};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::token_selection::Selection;
-use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
+use tessera_core::decide::tokens::lifecycle::{Assign, AssignUnowned, Remove, Reset, SetActive, Unassign};
 use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::set_validity::SetValidity;
@@ -45,13 +45,28 @@ pub(crate) async fn assign(call: &Call, serial: &str) -> Result<(), Failure> {
     if user.user.trim().is_empty() {
         return Err(Refusal::MissingParameter("user").into());
     }
-    call.run_as_action("admin/assign", Assign { serials: vec![serial.to_owned()], user, pin: None })
-        .await
-        .map(drop)
+    let request = Assign { serials: vec![serial.to_owned()], user, pin: None };
+    // Only the form that names the current owner takes a token away.
+    match call.params.is_set("reassign") {
+        true => call.run_as_action("admin/assign", request).await.map(drop),
+        false => call.run_as_action("admin/assign", AssignUnowned(request)).await.map(drop),
+    }
+}
+
+pub(super) fn invalid(problem: &str) -> Failure {
+    Refusal::Invalid(problem.to_owned()).into()
 }
 
 pub(crate) async fn set_pin(call: &mut Call, serial: &str) -> Result<(), Failure> {
-    let pin = call.params.take_secret("pin").unwrap_or_default();
+    let Some(pin) = call.params.take_secret("pin").filter(|pin| !pin.expose().is_empty()) else {
+        return Err(invalid(
+            call.page_request.language.say("Enter the new PIN.", "Geben Sie die neue PIN ein."),
+        ));
+    };
+    store_pin(call, serial, pin).await
+}
+
+pub(super) async fn store_pin(call: &Call, serial: &str, pin: SecretText) -> Result<(), Failure> {
     let request =
         SetProperties { selection: Selection::serial(serial), changes: vec![TokenProperty::Pin(pin)] };
     call.run_as_action("admin/set", request).await.map(drop)
@@ -77,7 +92,7 @@ pub(crate) async fn test_code(call: &mut Call, serial: &str) -> Result<(), Failu
                 "Dieser Code passt nicht zum Token. Prüfen Sie das Gerät und das Konto in der App.",
             ),
         };
-    Err(Refusal::Invalid(problem.to_owned()).into())
+    Err(invalid(problem))
 }
 
 pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<bool, Failure> {
@@ -93,12 +108,12 @@ pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<bool, Failur
 /// Saves the settings that differ from the stored ones.
 pub(crate) async fn edit(call: &Call, serial: &str, stored: &Settings) -> Result<(), Failure> {
     let params = &call.params;
-    let changes = changed_properties(params, stored)?;
+    reject_unusable_limits(call, stored)?;
+    let (changes, limits) = (changed_properties(params, stored)?, parse_limits(params, stored)?);
     if !changes.is_empty() {
         call.run_as_action("admin/set", SetProperties { selection: Selection::serial(serial), changes })
             .await?;
     }
-    let limits = parse_limits(params, stored)?;
     if !limits.is_empty() {
         call.run_as_action(
             "admin/setValidity",
@@ -114,6 +129,27 @@ pub(crate) async fn edit(call: &Call, serial: &str, stored: &Settings) -> Result
         let realms = Some(realms.join(","));
         call.run_as_action("admin/tokenrealm", SetTokenRealms { serial: Some(serial.to_owned()), realms })
             .await?;
+    }
+    Ok(())
+}
+
+/// Rejects limits that no login can meet. The API accepts them, as LinOTP's does.
+fn reject_unusable_limits(call: &Call, stored: &Settings) -> Result<(), Failure> {
+    let (params, language) = (&call.params, call.page_request.language);
+    if stored.max_fail_count > 0
+        && params.text("maxfailcount").and_then(|text| text.trim().parse().ok()) == Some(0)
+    {
+        return Err(invalid(language.say(
+            "A maximum of 0 failed attempts would lock the token at once. Enter at least 1.",
+            "Bei höchstens 0 Fehlversuchen wäre das Token sofort gesperrt. Geben Sie mindestens 1 ein.",
+        )));
+    }
+    let [start, end] = ["starts", "ends"].map(|name| params.text(name).and_then(utc_seconds));
+    if start.zip(end).is_some_and(|(start, end)| end <= start) {
+        return Err(invalid(language.say(
+            "The validity must start before it ends.",
+            "Die Gültigkeit muss beginnen, bevor sie endet.",
+        )));
     }
     Ok(())
 }

@@ -3,12 +3,14 @@
 use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::tokens::state::TokenState;
 
 use super::row::{Owner, Settings};
 use super::view::TokenPermissions;
 use crate::components::audit_event::{self, RecentEvents};
 use crate::components::form::{alert, checkbox, dialog_buttons, dropdown, text, url_encode};
-use crate::components::token::{State, TokenTypeLabel, last_token_notice, token_url, undo_notice};
+use crate::components::status::StatusStyle;
+use crate::components::token::{TokenTypeLabel, last_token_notice, state_label, token_url, undo_notice};
 use crate::components::{Form, Icon, Timestamp, Tone, button, field, hidden_input};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -16,6 +18,7 @@ pub(crate) enum Dialog {
     #[default]
     Closed,
     Pin,
+    RemovePin,
     Edit,
     Found,
     TestCode,
@@ -28,6 +31,7 @@ impl Dialog {
     pub(crate) fn parse(name: &str) -> Self {
         match name {
             "pin" => Self::Pin,
+            "no-pin" => Self::RemovePin,
             "edit" => Self::Edit,
             "found" => Self::Found,
             "try" => Self::TestCode,
@@ -44,7 +48,7 @@ pub(crate) struct TokenDetail<'a> {
     pub(crate) serial: &'a str,
     pub(crate) owner: Option<&'a Owner>,
     pub(crate) kind: TokenTypeLabel,
-    pub(crate) state: State,
+    pub(crate) state: TokenState,
     pub(crate) active: bool,
     pub(crate) locked_until: Option<Timestamp>,
     pub(crate) undo_days: u32,
@@ -58,6 +62,10 @@ pub(crate) struct TokenDetail<'a> {
     pub(crate) permissions: TokenPermissions,
     /// The return URL; empty for the token list.
     pub(crate) return_url: &'a str,
+    /// The parameters of the list beside the token.
+    pub(crate) list_query: &'a str,
+    /// The username and realm with which the form for assigning starts.
+    pub(crate) new_owner: (&'a str, &'a str),
     pub(crate) csrf: &'a str,
 }
 
@@ -66,13 +74,23 @@ impl TokenDetail<'_> {
         token_url(self.serial)
     }
 
-    fn dialog_link(&self, class: &str, dialog_name: &str, text: &str) -> Html {
-        let back = if self.return_url.is_empty() {
-            String::new()
+    /// Returns where a link to `page` leads, unless there is a return URL.
+    fn back(&self, page: &str) -> String {
+        if self.return_url.is_empty() {
+            format!("{page}?{}", self.list_query)
         } else {
-            format!("&back={}", url_encode(self.return_url))
-        };
-        button(class, &format!("{}?ask={dialog_name}{back}", self.url()), None, text)
+            self.return_url.to_owned()
+        }
+    }
+
+    fn dialog_link(&self, class: &str, dialog_name: &str, text: &str) -> Html {
+        let back = url_encode(self.return_url);
+        button(
+            class,
+            &format!("{}?ask={dialog_name}&back={back}&{}", self.url(), self.list_query),
+            None,
+            text,
+        )
     }
 
     fn form(&self, class: &str, content: &Html) -> Html {
@@ -103,7 +121,7 @@ impl TokenDetail<'_> {
                             @if self.dialog != Dialog::Closed { " · " span.code { (self.serial) } }
                         }
                     }
-                    a.button.round href=(if self.return_url.is_empty() { "/manage/tokens" } else { self.return_url })
+                    a.button.round href=(self.back("/manage/tokens"))
                         aria-label=(language.say("Close", "Schließen")) { (Icon::Cross) }
                 }
                 (alert(self.problem))
@@ -112,6 +130,7 @@ impl TokenDetail<'_> {
                     (self.recent_activity(language))
                     (self.properties(language))
                     (self.render_buttons(language))
+                    (self.permissions.remark(language))
                 } @else {
                     (self.render_dialog(language))
                 }
@@ -122,10 +141,14 @@ impl TokenDetail<'_> {
     /// Renders the token's current problem and the action that fixes it.
     fn status_note(&self, language: Language) -> Html {
         let TokenPermissions { may_reset: reset, enable, .. } = self.permissions;
-        let state = self.state.text(language);
+        let (style, state) = state_label(language, self.state);
         let (text, buttons) = match self.state {
-            State::Locked => (
+            TokenState::Locked => (
                 match &self.locked_until {
+                    _ if self.fail_count < self.settings.max_fail_count => {
+                        html! { (language.say("Too many failed attempts from unfamiliar networks. The token still works from familiar ones.",
+                        "Zu viele Fehlversuche aus fremden Netzen. Aus vertrauten Netzen funktioniert das Token weiterhin.")) }
+                    }
                     Some(until) => html! {
                         (say!(language, "{0} failed attempts in a row. Locked until ", "{0} Fehlversuche in Folge. Gesperrt bis ", self.fail_count))
                         (until.render_long(language)) "."
@@ -136,47 +159,45 @@ impl TokenDetail<'_> {
                 },
                 html! { @if reset { (self.action_button("main", "unlock", language.say("Unlock", "Entsperren"))) } },
             ),
-            State::Disabled => (
+            TokenState::Disabled => (
                 html! { (language.say("This token cannot be used until it is enabled.", "Dieses Token ist erst nach dem Aktivieren nutzbar.")) },
                 html! { @if enable { (self.action_button("main", "enable", language.say("Enable", "Aktivieren"))) } },
             ),
-            State::Lost => (
+            TokenState::Lost => (
                 html! { (language.say("This token was reported lost and cannot be used.", "Dieses Token wurde als verloren gemeldet und ist nicht nutzbar.")) },
                 html! { @if enable { (self.dialog_link("", "found", language.say("It was found…", "Wiedergefunden…"))) } },
             ),
-            State::Orphaned => (
+            TokenState::Orphaned => (
                 html! { (language.say("The owner is no longer in the directory.", "Der Besitzer ist nicht mehr im Verzeichnis.")) },
                 html! {},
             ),
-            State::Suspended => (
-                html! { (language.say("The owner has left, so this token is suspended. Delete it, or resume it on the user’s page if they are back.",
-                "Der Besitzer ist ausgeschieden, daher ist dieses Token ausgesetzt. Löschen Sie es, oder lassen Sie es bei einer Rückkehr auf der Benutzerseite wieder zu.")) },
+            TokenState::Suspended => (
+                html! { (language.say("The owner has left, or the token forwards to a stopped one. Delete it, or resume it on the user’s page if they are back.",
+                "Der Besitzer ist ausgeschieden, oder das Token leitet an ein gestopptes weiter. Löschen Sie es, oder lassen Sie es bei einer Rückkehr auf der Benutzerseite wieder zu.")) },
                 html! {},
             ),
-            State::Unassigned => (
+            TokenState::Unassigned => (
                 html! { (language.say("Assign this token to a user.", "Weisen Sie dieses Token einem Benutzer zu.")) },
                 html! { @if self.permissions.assign { (self.dialog_link("main", "assign", language.say("Assign…", "Zuweisen…"))) } },
             ),
-            State::Expired | State::ExpiresIn(_) | State::NotYetValid | State::Corrupt => (
+            TokenState::Expired
+            | TokenState::Expiring
+            | TokenState::UsedUp
+            | TokenState::NotYetValid
+            | TokenState::Corrupt => (
                 html! { (language.say("Check the token’s validity period and usage limits.", "Prüfen Sie Gültigkeit und Limits des Tokens.")) },
                 html! { @if self.permissions.edit { (self.dialog_link("main", "edit", language.say("Edit limits…", "Limits ändern…"))) } },
             ),
-            State::Unpaired => (
+            TokenState::Pending => (
                 html! { (language.say("The user has not finished setting up this token. If the link or QR code is lost, enroll a new token.", "Die Einrichtung ist noch nicht abgeschlossen. Falls der Link oder QR-Code verloren ist, rollen Sie ein neues Token aus.")) },
                 html! {},
             ),
-            State::Ready | State::NeverUsed | State::Forbidden => return html! {},
+            TokenState::Ready | TokenState::Unused | TokenState::Forbidden => return html! {},
         };
-        let tone = match self.state {
-            State::Locked | State::Expired | State::Corrupt => Tone::Error,
-            State::ExpiresIn(_) | State::Lost | State::Orphaned | State::Suspended => Tone::Warn,
-            State::Ready
-            | State::Disabled
-            | State::NotYetValid
-            | State::Unpaired
-            | State::NeverUsed
-            | State::Unassigned
-            | State::Forbidden => Tone::Info,
+        let tone = match style {
+            StatusStyle::Error => Tone::Error,
+            StatusStyle::Warn => Tone::Warn,
+            StatusStyle::Healthy | StatusStyle::New | StatusStyle::Off => Tone::Info,
         };
         html! {
             div.note.(tone.class()) {
@@ -204,8 +225,17 @@ impl TokenDetail<'_> {
     }
 
     fn properties(&self, language: Language) -> Html {
-        let Settings { description, realms, digits, max_fail_count, step, target, valid_until, .. } =
-            self.settings;
+        let Settings {
+            description,
+            realms,
+            digits,
+            max_fail_count,
+            step,
+            target,
+            valid_from,
+            valid_until,
+            ..
+        } = self.settings;
         let codes = match step {
             Some(step) => say!(
                 language,
@@ -225,6 +255,7 @@ impl TokenDetail<'_> {
                     (property(language.say("Realms", "Realms"), realms))
                     (property(language.say("Codes", "Codes"), &codes))
                     @if let Some((_, target)) = target { (property(language.say("Sent to", "Gesendet an"), target)) }
+                    (property(language.say("Valid from (UTC)", "Gültig ab (UTC)"), &valid_from.replace('T', " ")))
                     (property(language.say("Valid until (UTC)", "Gültig bis (UTC)"), &valid_until.replace('T', " ")))
                     (property(language.say("Locks after", "Sperrt nach"), &say!(language, "{max_fail_count} failed attempts", "{max_fail_count} Fehlversuchen")))
                     dt { (language.say("Created", "Angelegt")) } dd { (self.created.render_with_day(language)) }
@@ -255,7 +286,8 @@ impl TokenDetail<'_> {
                 @if try_code && self.kind.shows_codes { (self.dialog_link("", "try", language.say("Test a code…", "Code testen…"))) }
                 @if resync { (self.dialog_link("", "resync", language.say("Resync…", "Synchronisieren…"))) }
                 @if disable && self.active { (self.action_button("", "disable", language.say("Disable", "Deaktivieren"))) }
-                @if assign && self.state != State::Unassigned { (self.dialog_link("", "assign", language.say("Reassign…", "Neu zuweisen…"))) }
+                @if assign && has_owner { (self.dialog_link("", "assign", language.say("Reassign…", "Neu zuweisen…"))) }
+                @else if assign && self.state != TokenState::Unassigned { (self.dialog_link("", "assign", language.say("Assign…", "Zuweisen…"))) }
                 @if unassign && has_owner { (self.action_button("", "unassign", language.say("Unassign", "Zuweisung aufheben"))) }
                 @if remove { (self.dialog_link("stop", "remove", language.say("Delete…", "Löschen…"))) }
             }
@@ -263,7 +295,7 @@ impl TokenDetail<'_> {
     }
 
     fn render_dialog(&self, language: Language) -> Html {
-        let back = if self.return_url.is_empty() { self.url() } else { self.return_url.to_owned() };
+        let back = self.back(&self.url());
         let dialog_form =
             |title: &str, text: &str, fields: &Html, (class, action, verb): (&str, &str, &str)| {
                 self.form(
@@ -281,8 +313,17 @@ impl TokenDetail<'_> {
             Dialog::Pin => dialog_form(
                 language.say("New PIN", "Neue PIN"),
                 language.say("The PIN is entered before the code.", "Die PIN wird vor dem Code eingegeben."),
-                &field("pin", "PIN", "", None, &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password" autofocus; }),
+                &html! {
+                    (field("pin", "PIN", "", None, &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password" autofocus; }))
+                    p { (self.dialog_link("bare", "no-pin", language.say("Remove the PIN…", "PIN entfernen…"))) }
+                },
                 ("main", "pin", language.say("Save", "Speichern")),
+            ),
+            Dialog::RemovePin => dialog_form(
+                language.say("Remove the PIN?", "PIN entfernen?"),
+                language.say("Where no password is required, the code alone is then accepted.", "Wo kein Passwort verlangt wird, genügt dann der Code allein."),
+                &html! {},
+                ("stop", "no-pin", language.say("Remove", "Entfernen")),
             ),
             Dialog::Edit => dialog_form(language.say("Settings", "Einstellungen"), "", &self.fields(language), ("main", "edit", language.say("Save", "Speichern"))),
             Dialog::Found => dialog_form(
@@ -312,15 +353,7 @@ impl TokenDetail<'_> {
                 },
                 ("main", "resync", language.say("Resync", "Synchronisieren")),
             ),
-            Dialog::Assign => dialog_form(
-                language.say("Assign token", "Token zuweisen"),
-                "",
-                &html! {
-                    (field("user", language.say("Username", "Benutzername"), "", None, &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" autofocus; }))
-                    (field("realm", "Realm", "", None, &dropdown("realm", &self.realm_options(), "")))
-                },
-                ("main", "assign", language.say("Assign", "Zuweisen")),
-            ),
+            Dialog::Assign => dialog_form(language.say("Assign token", "Token zuweisen"), "", &self.owner_fields(language), ("main", "assign", language.say("Assign", "Zuweisen"))),
             Dialog::Remove => dialog_form(
                 &say!(language, "Delete {0}?", "{0} löschen?", self.serial),
                 &self.removal_warning(language),
@@ -341,8 +374,17 @@ impl TokenDetail<'_> {
         format!("{effect}{exemption}{}", undo_notice(language, self.undo_days))
     }
 
-    fn realm_options(&self) -> Vec<(&str, &str)> {
-        self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())).collect()
+    fn owner_fields(&self, language: Language) -> Html {
+        let (login, realm) = self.new_owner;
+        let realms: Vec<_> = self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())).collect();
+        html! {
+            @if let Some(Owner { name, .. }) = self.owner {
+                (hidden_input("reassign", "true"))
+                p { (say!(language, "{name} will no longer be able to log in with this token.", "{name} kann sich dann nicht mehr mit diesem Token anmelden.")) }
+            }
+            (field("user", language.say("Username", "Benutzername"), "", None, &html! { input.input name="user" id="user" value=(login) autocomplete="off" autocapitalize="none" autofocus; }))
+            (field("realm", "Realm", "", None, &dropdown("realm", &realms, realm)))
+        }
     }
 
     fn fields(&self, language: Language) -> Html {

@@ -1,21 +1,25 @@
 //! `/manage/tokens`: the token list and detail pane.
 
+use std::time::Duration;
+
 use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::admins::audit_access::VisibleTokenRows;
-use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenRow};
+use tessera_core::decide::rights::IsProtected;
+use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decide::users::search::UserSearchHit;
 use tessera_core::decision::Refusal;
+use tessera_core::secret::SecretText;
 use tessera_core::settings::LastAccess;
 use tessera_core::user::RealmName;
 
 use super::detail::{Dialog, TokenDetail};
 use super::row::{self, user_url};
 use super::search::Search;
-use super::view::{Filter, TokenPermissions, TokensPage};
+use super::view::{TokenPermissions, TokensPage, list_query};
 use super::{actions, bulk, lost};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
@@ -26,6 +30,7 @@ use crate::components::token::{TokenTypeLabel, token_url};
 use crate::layout::Section;
 
 const ROWS_PER_PAGE: u64 = 15;
+const PROTECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if let Some(action) = call.params.get_owned("action") {
@@ -63,13 +68,14 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
     let page = if back.is_empty() { detail_url.as_str() } else { back };
     match action {
         "pin" => actions::set_pin(call, serial).await?,
+        "no-pin" => actions::store_pin(call, serial, SecretText::default()).await?,
         "assign" => actions::assign(call, serial).await?,
         "resync" => {
             if !actions::resync(call, serial).await? {
-                return Err(Refusal::Invalid(
-                    "these are not two consecutive codes from this token".to_owned(),
-                )
-                .into());
+                return Err(actions::invalid(call.page_request.language.say(
+                    "These are not two consecutive codes from this token.",
+                    "Das sind nicht zwei aufeinanderfolgende Codes dieses Tokens.",
+                )));
             }
         }
         "try" => actions::test_code(call, serial).await?,
@@ -120,7 +126,7 @@ async fn render_page(
         serial: token.serial.as_str(),
         owner: row::owner(ctx.language, &token).as_ref(),
         kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
-        state: row::state(ctx.now, &token),
+        state: token.state,
         active: token.active,
         locked_until: token.locked_until.map(|until| ctx.timestamp(call, until)),
         fail_count: token.fail_count,
@@ -130,17 +136,41 @@ async fn render_page(
         dialog,
         problem: problem.as_deref(),
         realms: &realms,
-        permissions: token_permissions(&ctx, Some(&token.realms)),
+        permissions: permissions_on(call, &ctx, &token.realms, std::slice::from_ref(&token)).await,
         undo_days: call.shared.node.configuration().settings.undo_days(),
         return_url: back,
+        list_query: &list_query(&found.query, found.filter, found.page.page),
+        new_owner: (call.params.text("user").unwrap_or_default(), &suggested_realm(call, &token)),
         csrf: &ctx.csrf,
     }
     .pane(ctx.language);
     Ok(found.page(call, &ctx, Some(&pane), serial))
 }
 
+/// Returns the realm in which the form for assigning starts: the submitted one, the token's or the default realm.
+fn suggested_realm(call: &Call, token: &TokenRow) -> String {
+    let known =
+        token.realms.first().cloned().or_else(|| call.shared.node.configuration().settings.default_realm());
+    call.params.get_owned("realm").or(known.map(|realm| realm.to_string())).unwrap_or_default()
+}
+
+/// Returns the administrator's permissions on these tokens of one owner.
+pub(crate) async fn permissions_on(
+    call: &Call,
+    ctx: &AdminContext,
+    realms: &[RealmName],
+    tokens: &[TokenRow],
+) -> TokenPermissions {
+    let request = IsProtected(tokens.iter().filter_map(|token| token.owner.clone()).collect());
+    // If the administrators' directory cannot tell, the buttons stay, and each action decides for itself.
+    match tokio::time::timeout(PROTECTION_TIMEOUT, call.run_as_action("admin/show", request)).await {
+        Ok(Ok(true)) => TokenPermissions { is_protected: true, ..TokenPermissions::default() },
+        Ok(Ok(false) | Err(_)) | Err(_) => token_permissions(ctx, Some(realms)),
+    }
+}
+
 /// Returns the administrator's token permissions in `realms`, or in any realm if `None`.
-pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPermissions {
+fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPermissions {
     let has = |action: &str| {
         let right = format!("admin/{action}");
         realms.map_or_else(|| ctx.has_right(&right), |realms| ctx.rights.has_right_in_realms(&right, realms))
@@ -159,6 +189,7 @@ pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>
         resync: has("resync"),
         report_lost: has("losttoken"),
         assign: has("assign"),
+        is_protected: false,
     }
 }
 
@@ -201,13 +232,12 @@ impl Search {
         let content = TokensPage {
             query: &self.query,
             filter: self.filter,
-            counts: token_counts_by_group(self.page.groups),
+            counts: self.page.counts,
             users: &self.users.users,
             unreachable_resolvers: &self.users.unavailable_resolvers,
             users_pending: self.users_pending,
             otp_problem: self.otp_refusal.as_ref().map(ToString::to_string),
             rows: &self.page.rows,
-            now: ctx.now,
             localize: &|at| ctx.timestamp(call, at),
             pager: Pager { page: self.page.page, size: ROWS_PER_PAGE, total: self.page.tokens },
             open_serial: open,
@@ -226,8 +256,4 @@ impl Search {
 /// Returns true if there are no user realms yet and the administrator may add a resolver.
 pub(crate) fn needs_resolver(ctx: &AdminContext) -> bool {
     ctx.realms().next().is_none() && ctx.has_right("system/write")
-}
-
-fn token_counts_by_group(groups: GroupCounts) -> [u64; Filter::ALL.len()] {
-    Filter::ALL.map(|filter| filter.group.map_or_else(|| groups.sum(), |group| groups.get(group)))
 }

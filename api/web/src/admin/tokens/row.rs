@@ -2,19 +2,15 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
-use tessera_core::record::{InfoValue, TokenType};
+use tessera_core::decide::tokens::show::TokenRow;
+use tessera_core::record::InfoValue;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
-use tessera_core::time::UnixMillis;
 use tessera_core::time::validity_date::parse_validity;
 use tessera_core::user::UserEntry;
 
 use crate::components::form::url_encode;
-use crate::components::token::State;
 
 pub(crate) const OWNER_FIELDS: [&str; 2] = ["givenname", "surname"];
-
-const DAY: u64 = 86_400;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Owner {
@@ -79,8 +75,12 @@ pub(crate) fn owner(language: Language, token: &TokenRow) -> Option<Owner> {
         return Some(Owner { name, realm: realms.join(", "), address: String::new() });
     }
     let owner_realm = realms.iter().find(|realm| **realm != ADMIN_REALM).or(realms.first());
+    let name = match token.user.former_username.as_deref() {
+        None => full_name(field("givenname"), field("surname"), login),
+        former => former_user(language, former),
+    };
     Some(Owner {
-        name: full_name(field("givenname"), field("surname"), login),
+        name,
         realm: realms.join(", "),
         address: owner_realm.map(|realm| user_url(realm, login)).unwrap_or_default(),
     })
@@ -90,28 +90,6 @@ pub(crate) fn former_user(language: Language, login: Option<&str>) -> String {
     match login {
         Some(login) => say!(language, "{login} (former user)", "{login} (ehemaliger Benutzer)"),
         None => language.say("Former user", "Ehemaliger Benutzer").to_owned(),
-    }
-}
-
-fn is_paired(token: &TokenRow) -> bool {
-    TokenType::find(token.token_type).is_none_or(|found| found.rules().has_paired_device(&token.info.0))
-}
-
-pub(crate) fn state(now: UnixMillis, token: &TokenRow) -> State {
-    match token.group {
-        _ if token.is_lost() => State::Lost,
-        _ if token.active && token.is_orphaned() => State::Orphaned,
-        TokenGroup::Locked => State::Locked,
-        TokenGroup::Pending => State::Unpaired,
-        TokenGroup::Disabled if !is_paired(token) => State::Unpaired,
-        TokenGroup::Disabled => State::Disabled,
-        TokenGroup::Unassigned => State::Unassigned,
-        TokenGroup::Unused => State::NeverUsed,
-        TokenGroup::Ready => State::Ready,
-        TokenGroup::Expiring => match text(token, "validity_period_end").and_then(parse_validity) {
-            Some(end) if end >= now => State::ExpiresIn((end.seconds() - now.seconds()) / DAY),
-            _ => State::Expired,
-        },
     }
 }
 

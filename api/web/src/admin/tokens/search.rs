@@ -6,6 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenPage};
+use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
 use tessera_core::decision::Refusal;
 use tessera_core::record::TokenType;
@@ -13,7 +14,6 @@ use tessera_core::secret::SecretText;
 use tessera_core::user::Serial;
 
 use super::row;
-use super::view::Filter;
 use crate::admin::context::AdminContext;
 
 /// How long a live search waits for resolvers. Slower results are loaded afterwards.
@@ -24,7 +24,7 @@ const MIN_USER_QUERY_LEN: usize = 2;
 
 pub(super) struct Search {
     pub(super) query: String,
-    pub(super) filter: Filter,
+    pub(super) filter: Option<TokenState>,
     pub(super) users: UserSearchResult,
     /// Whether resolver results are still outstanding.
     pub(super) users_pending: bool,
@@ -44,7 +44,7 @@ impl Search {
         let params = &call.params;
         // Forms on a token's page do not always include the search fields.
         let query = params.text("q").unwrap_or_default().trim().to_owned();
-        let filter = Filter::parse(params.text("show"));
+        let filter = TokenState::COUNTED.into_iter().find(|state| params.text("show") == Some(state.name()));
         let token_type = query.strip_prefix("type:").and_then(TokenType::find);
         let (by_code, otp_refusal) = match find_by_code(call, ctx, &query).await {
             // The digits may still be part of a serial.
@@ -73,7 +73,7 @@ impl Search {
             filter: (by_code.is_none() && token_type.is_none()).then(|| query.clone()),
             token_type,
             matching_owners: users.users.iter().map(|user| user.owner.clone()).collect(),
-            groups: Some(filter.group.into_iter().collect()),
+            states: Some(filter.into_iter().collect()),
             sort_by: Some("State".to_owned()),
             page: Some(page.to_string()),
             page_size: Some(size.to_string()),

@@ -3,50 +3,17 @@
 use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
+use tessera_core::decide::tokens::show::TokenRow;
+use tessera_core::decide::tokens::state::{StateCounts, TokenState};
 use tessera_core::decide::users::search::UserSearchHit;
 use tessera_core::time::UnixMillis;
 
-use super::row::{entry_name, owner, state, user_url};
+use super::row::{entry_name, owner, user_url};
 use crate::components::pager::Pager;
-use crate::components::token::{TokenTypeLabel, token_url};
+use crate::components::token::{TokenTypeLabel, state_badge, state_label, token_url};
 use crate::components::{Icon, Timestamp, button, form, hidden_input};
 
 const MAX_LISTED_USERS: usize = 5;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Filter {
-    /// `None` selects all tokens.
-    pub(crate) group: Option<TokenGroup>,
-    /// The value used in URLs.
-    code: &'static str,
-    label: [&'static str; 2],
-}
-
-impl Filter {
-    pub(crate) const ALL: [Self; 7] = [
-        Self { group: None, code: "", label: ["All", "Alle"] },
-        Self { group: Some(TokenGroup::Locked), code: "locked", label: ["Locked", "Gesperrt"] },
-        Self { group: Some(TokenGroup::Disabled), code: "disabled", label: ["Disabled", "Deaktiviert"] },
-        Self {
-            group: Some(TokenGroup::Pending),
-            code: "pending",
-            label: ["Setup incomplete", "Nicht eingerichtet"],
-        },
-        Self { group: Some(TokenGroup::Expiring), code: "ending", label: ["Expiring", "Läuft ab"] },
-        Self { group: Some(TokenGroup::Unused), code: "unused", label: ["Never used", "Nie benutzt"] },
-        Self {
-            group: Some(TokenGroup::Unassigned),
-            code: "stock",
-            label: ["Unassigned", "Nicht zugewiesen"],
-        },
-    ];
-
-    pub(crate) fn parse(code: Option<&str>) -> Self {
-        let [unfiltered, ..] = Self::ALL;
-        Self::ALL.into_iter().find(|filter| Some(filter.code) == code).unwrap_or(unfiltered)
-    }
-}
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct TokenPermissions {
@@ -63,13 +30,25 @@ pub(crate) struct TokenPermissions {
     pub(crate) resync: bool,
     pub(crate) report_lost: bool,
     pub(crate) assign: bool,
+    /// Whether the owner is an administrator with more permissions, which rules out all others.
+    pub(crate) is_protected: bool,
+}
+
+impl TokenPermissions {
+    pub(crate) fn remark(self, language: Language) -> Html {
+        html! {
+            @if self.is_protected {
+                p.soft { (language.say("This administrator has permissions that you lack, so you cannot change their tokens.",
+                    "Dieser Administrator hat Rechte, die Ihnen fehlen. Daher können Sie seine Token nicht ändern.")) }
+            }
+        }
+    }
 }
 
 pub(crate) struct TokensPage<'a> {
     pub(crate) query: &'a str,
-    pub(crate) filter: Filter,
-    /// Token counts, in the order of [`Filter::ALL`].
-    pub(crate) counts: [u64; Filter::ALL.len()],
+    pub(crate) filter: Option<TokenState>,
+    pub(crate) counts: StateCounts,
     pub(crate) users: &'a [UserSearchHit],
     /// Resolvers that did not respond to the search.
     pub(crate) unreachable_resolvers: &'a [String],
@@ -78,7 +57,6 @@ pub(crate) struct TokensPage<'a> {
     /// Why the search by code has no answer.
     pub(crate) otp_problem: Option<String>,
     pub(crate) rows: &'a [TokenRow],
-    pub(crate) now: UnixMillis,
     pub(crate) localize: &'a dyn Fn(UnixMillis) -> Timestamp,
     pub(crate) pager: Pager,
     /// Serial of the token shown in the detail pane.
@@ -109,10 +87,15 @@ pub(crate) fn add_resolver_prompt(language: Language) -> Html {
     }
 }
 
+/// Returns the parameters that select a page of the list. Links to a token carry them, so that the list stays as it is.
+pub(super) fn list_query(query: &str, filter: Option<TokenState>, page: u64) -> String {
+    let page = if page > 1 { format!("&page={page}") } else { String::new() };
+    format!("q={}&show={}{page}", form::url_encode(query), filter.map_or("", TokenState::name))
+}
+
 impl TokensPage<'_> {
-    fn url(&self, filter: Filter) -> String {
-        let query = form::url_encode(self.query);
-        format!("/manage/tokens?q={query}&show={}", filter.code)
+    fn url(&self, filter: Option<TokenState>) -> String {
+        format!("/manage/tokens?{}", list_query(self.query, filter, 1))
     }
 
     pub(crate) fn render(&self, language: Language, pane: Option<&Html>) -> Html {
@@ -147,11 +130,12 @@ impl TokensPage<'_> {
     fn filter_chips(&self, language: Language) -> Html {
         html! {
             nav.chips aria-label=(language.say("Filter", "Filter")) {
-                @for (filter, count) in Filter::ALL.into_iter().zip(self.counts) {
-                    @let current = filter == self.filter;
-                    @if current || count > 0 || filter.group.is_none() {
+                @for filter in [None].into_iter().chain(TokenState::COUNTED.map(Some)) {
+                    @let (count, current) = (self.counts.get(filter), filter == self.filter);
+                    // The count of ready tokens includes those whose owners have left unnoticed.
+                    @if current || filter.is_none() || (count > 0 && filter != Some(TokenState::Ready)) {
                         a.chip href=(self.url(filter)) aria-current=[current.then_some("true")] data-part="found" {
-                            (language.say(filter.label[0], filter.label[1])) " " span { (language.number(count)) }
+                            (filter.map_or(language.say("All", "Alle"), |state| state_label(language, state).1)) " " span { (language.number(count)) }
                         }
                     }
                 }
@@ -190,7 +174,7 @@ impl TokensPage<'_> {
                 (hidden_input("csrf_token", self.csrf))
                 (hidden_input("back", &self.url(self.filter)))
                 (hidden_input("q", self.query))
-                (hidden_input("show", self.filter.code))
+                (hidden_input("show", self.filter.map_or("", TokenState::name)))
                 @if self.rows.is_empty() { (self.empty_state(language)) } @else { (self.table(language)) }
                 footer.under.soft.small {
                     (self.pager.links(language, &format!("{}&page=", self.url(self.filter))))
@@ -240,7 +224,7 @@ impl TokensPage<'_> {
     fn empty_state(&self, language: Language) -> Html {
         html! {
             div.empty {
-                @if self.query.is_empty() && self.filter.group.is_none() {
+                @if self.query.is_empty() && self.filter.is_none() {
                     h2 { (language.say("No tokens yet", "Noch keine Token")) }
                     @if self.needs_resolver { (add_resolver_prompt(language)) }
                     @else {
@@ -286,6 +270,10 @@ impl TokensPage<'_> {
 
     fn row(&self, language: Language, row: &TokenRow) -> Html {
         let (serial, owner) = (row.serial.as_str(), owner(language, row));
+        let mut address = token_url(serial);
+        if !self.query.is_empty() || self.filter.is_some() || self.pager.page > 1 {
+            address = format!("{address}?{}", list_query(self.query, self.filter, self.pager.page));
+        }
         let select = say!(language, "Select {serial}", "{serial} auswählen");
         let (name, realm) = match &owner {
             Some(owner) => (owner.name.as_str(), owner.realm.as_str()),
@@ -294,10 +282,10 @@ impl TokensPage<'_> {
         html! {
             tr aria-selected=[(serial == self.open_serial).then_some("true")] {
                 td { label.check { input type="checkbox" name="serial[]" value=(serial) aria-label=(select); } }
-                td.who { a.whole href=(token_url(serial)) { (name) } " " span.soft { (realm) } }
+                td.who { a.whole href=(address) { (name) } " " span.soft { (realm) } }
                 td.what { (TokenTypeLabel::new(row.token_type, serial).render(language)) }
                 td.serial.soft { (serial) }
-                td.how { (state(self.now, row).render(language)) }
+                td.how { (state_badge(language, row.state)) }
                 @if self.records_last_login {
                     td.end.soft.when { @if let Some(last) = row.last_success_at { ((self.localize)(last).render_short(language)) } @else { "–" } }
                 }

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::rollout::status::UserStatus;
 use tessera_core::decide::rollout::user_list::{UserFilter, UserRow, UserStatusPage};
+use tessera_core::decide::user_status::UserStatus;
 use tessera_core::time::UnixMillis;
 
 use crate::admin::tokens::row::{full_name, user_url};
@@ -47,14 +47,27 @@ pub(crate) fn list_url(filter: &UserFilter, status: Option<UserStatus>) -> Strin
     format!("/manage/users?{}&status={}", filter_query(filter), status.map_or("", UserStatus::name))
 }
 
-fn status_label(language: Language, status: UserStatus) -> (StatusStyle, &'static str) {
+pub(crate) fn status_label(language: Language, status: UserStatus) -> (StatusStyle, &'static str) {
     match status {
         UserStatus::NotEnrolled => (StatusStyle::Off, language.say("Not enrolled", "Nicht eingerichtet")),
         UserStatus::Invited => (StatusStyle::New, language.say("Invited", "Eingeladen")),
         UserStatus::Enrolled => (StatusStyle::Healthy, language.say("Enrolled", "Eingerichtet")),
         UserStatus::Locked => (StatusStyle::Error, language.say("Locked", "Gesperrt")),
         UserStatus::Disabled => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
+        UserStatus::Blocked => (StatusStyle::Error, language.say("Blocked", "Blockiert")),
     }
+}
+
+pub(crate) fn group_input(language: Language, group: &str) -> Html {
+    html! {
+        input.input name="group" value=(group) list="groups" autocomplete="off" maxlength="500"
+            aria-label=(language.say("Group", "Gruppe")) placeholder=(language.say("All groups", "Alle Gruppen"));
+        button.button { (language.say("Apply", "Anwenden")) }
+    }
+}
+
+pub(crate) fn group_suggestions(found: &UserStatusPage) -> Html {
+    html! { datalist #groups { @for name in found.groups.iter().take(SUGGESTED_GROUPS_MAX) { option value=(&**name) {} } } }
 }
 
 /// Warns about each resolver whose users are missing.
@@ -116,11 +129,7 @@ impl UsersPage<'_> {
                         @for name in self.realms { option selected[name == realm] { (name) } }
                     }
                 }
-                @if has_filters {
-                    input.input name="group" value=(group) list="groups" autocomplete="off" maxlength="500"
-                        aria-label=(language.say("Group", "Gruppe")) placeholder=(language.say("All groups", "Alle Gruppen"));
-                    button.button { (language.say("Apply", "Anwenden")) }
-                }
+                @if has_filters { (group_input(language, group)) }
             }
         }
     }
@@ -130,16 +139,16 @@ impl UsersPage<'_> {
         html! {
             // These inputs belong to the filter form, but are rendered here because they change with the results.
             input type="hidden" form="user-filter" name="status" value=(self.status.map_or("", UserStatus::name));
-            datalist #groups { @for name in self.found.groups.iter().take(SUGGESTED_GROUPS_MAX) { option value=(&**name) {} } }
+            (group_suggestions(self.found))
             div.toolbar {
                 @if self.may_see_tokens { (self.status_chips(language)) }
                 div.buttons {
                     (button("bare", &format!("{url}&refresh=true"), None, language.say("Refresh", "Aktualisieren")))
                     (button("", &format!("{url}&outform=csv"), None, language.say("Export CSV", "CSV exportieren")))
-                    @if self.may_invite && self.found.counts.not_enrolled > 0 {
+                    @if self.may_invite && self.found.counts.get(Some(UserStatus::NotEnrolled)) > 0 {
                         // An invitation job covers one realm, so a total across several realms would be misleading.
                         @let is_one_realm = self.realms.len() == 1 || !self.filter.realm.is_empty();
-                        @let count = is_one_realm.then(|| format!(" ({})", language.number(self.found.counts.not_enrolled)));
+                        @let count = is_one_realm.then(|| format!(" ({})", language.number(self.found.counts.get(Some(UserStatus::NotEnrolled)))));
                         (button("main", &format!("/manage/invitations/new?{}", filter_query(self.filter)), None,
                             &say!(language, "Invite all{0}…", "Alle einladen{0}…", count.unwrap_or_default())))
                     }
@@ -166,7 +175,7 @@ impl UsersPage<'_> {
             nav.chips aria-label="Status" {
                 @for status in [None].into_iter().chain(UserStatus::ALL.map(Some)) {
                     @let (count, is_current) = (self.found.counts.get(status), status == self.status);
-                    @if is_current || count > 0 || status != Some(UserStatus::Disabled) {
+                    @if is_current || count > 0 || !matches!(status, Some(UserStatus::Disabled | UserStatus::Blocked)) {
                         a.chip href=(list_url(self.filter, status)) aria-current=[is_current.then_some("true")] data-part="found" {
                             (status.map_or(language.say("All", "Alle"), |status| status_label(language, status).1))
                             " " span { (language.number(count)) }

@@ -4,12 +4,13 @@ use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
+use tessera_core::decide::tokens::state::TokenState;
+use tessera_core::decide::user_status::UserStatus;
 use tessera_core::record::TokenType;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 
-use super::view::{LastLogin, UserPage};
+use super::view::{LastLogin, UserPage, UserToken};
 use crate::admin::tokens::view::TokenPermissions;
-use crate::components::token::State;
 use crate::components::{Form, Note, Tone, button, hidden_input};
 
 impl UserPage<'_> {
@@ -88,7 +89,10 @@ impl UserPage<'_> {
         let (tone, title) = self.headline(language);
         let headline = self.access.headline(language, self.short_name, tone != Tone::Error);
         let is_pending = matches!(self.reason, DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired);
-        let invitation = self.invitation.as_ref().filter(|_| is_pending);
+        let invitation = self.invitation.as_ref().filter(|_| {
+            is_pending
+                || (self.reason <= DiagnosisReason::Disabled && self.status == Some(UserStatus::Invited))
+        });
         let text = match (&headline, invitation) {
             (_, Some((_, end))) => say!(
                 language,
@@ -163,7 +167,7 @@ impl UserPage<'_> {
                 "Das Gerät wurde als verloren gemeldet, und kein Ersatz ist bereit.",
             ),
             DiagnosisReason::Disabled if multiple_tokens => {
-                ("All tokens are disabled.", "Alle Token sind deaktiviert.")
+                ("No token is enabled.", "Kein Token ist aktiviert.")
             }
             DiagnosisReason::Disabled => ("The only token is disabled.", "Das Token ist deaktiviert."),
             DiagnosisReason::Unconfirmed => (
@@ -244,7 +248,7 @@ impl UserPage<'_> {
     /// Returns true if the only disabled tokens are lost ones.
     fn has_nothing_to_enable(&self) -> bool {
         let has = |state| self.tokens.iter().any(|item| item.state == state);
-        has(State::Lost) && !has(State::Disabled)
+        has(TokenState::Lost) && !has(TokenState::Disabled)
     }
 
     fn no_token_text(&self, language: Language) -> String {
@@ -303,26 +307,55 @@ impl UserPage<'_> {
         language.say(english, german).to_owned()
     }
 
+    /// Several tokens may be disabled for different reasons, so each of them has its own button in the list.
+    fn enable_button(&self, language: Language) -> Html {
+        let label = language.say("Enable", "Aktivieren");
+        match self.tokens_in(|item| item.state == TokenState::Disabled).as_slice() {
+            [only] => self.token_action_button("main", only, "enable", label),
+            // This user's token is on another server.
+            [] if self.tokens.is_empty() => self.action_button("main", "enable", label),
+            _ => html! {},
+        }
+    }
+
+    fn tokens_in(&self, is_selected: impl Fn(&UserToken) -> bool) -> Vec<&UserToken> {
+        self.tokens.iter().filter(|item| is_selected(item)).collect()
+    }
+
+    /// Links to a dialog once for each of these tokens, and names them if there are several.
+    fn dialog_links(&self, class: &str, tokens: &[&UserToken], dialog_name: &str, label: &str) -> Html {
+        html! {
+            @for item in tokens {
+                @let name = if tokens.len() > 1 { format!(" ({})", item.serial) } else { String::new() };
+                (self.dialog_link(class, item, dialog_name, &format!("{label}{name}")))
+            }
+        }
+    }
+
     fn suggested_fix(&self, language: Language) -> Html {
         let TokenPermissions { may_reset: reset, enable, edit, try_code, resync, set_pin, enroll, .. } =
             self.permissions;
-        let first_token = self.tokens.iter().find(|item| item.state != State::Lost);
+        let limited = self.tokens_in(|item| {
+            matches!(
+                item.state,
+                TokenState::UsedUp | TokenState::Expired | TokenState::NotYetValid | TokenState::Corrupt
+            )
+        });
+        let usable = self.tokens_in(|item| item.state.is_usable());
+        let with_codes = self.tokens_in(|item| item.state.is_usable() && item.kind.shows_codes);
         html! {
             @match self.reason {
                 DiagnosisReason::UserBlocked | DiagnosisReason::Suspended => { (self.unblock_button(language)) }
                 DiagnosisReason::Locked => { @if reset { (self.action_button("main", "unlock", language.say("Unlock", "Entsperren"))) } }
-                DiagnosisReason::Disabled if self.has_nothing_to_enable() => {}
-                DiagnosisReason::Disabled => { @if enable { (self.action_button("main", "enable", language.say("Enable", "Aktivieren"))) } }
+                DiagnosisReason::Disabled => { @if enable { (self.enable_button(language)) } }
                 DiagnosisReason::UsedUp | DiagnosisReason::Expired | DiagnosisReason::NotYetValid | DiagnosisReason::Corrupt => {
-                    @if let (true, Some(item)) = (edit, first_token) { (self.dialog_link("main", item, "edit", language.say("Edit limits…", "Limits ändern…"))) }
+                    @if edit { (self.dialog_links("main", &limited, "edit", language.say("Edit limits…", "Limits ändern…"))) }
                 }
                 DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired => { @if enroll { (self.new_token_button("main", language)) } }
                 DiagnosisReason::Ready => {
-                    @if let Some(item) = self.tokens.iter().find(|item| item.kind.shows_codes && item.state == State::Ready).or(first_token) {
-                        @if try_code && item.kind.shows_codes { (self.dialog_link("", item, "try", language.say("Test a code…", "Code testen…"))) }
-                        @if self.last_login != LastLogin::Accepted && resync && item.kind.shows_codes { (self.dialog_link("", item, "resync", language.say("Resync…", "Synchronisieren…"))) }
-                        @if self.last_login == LastLogin::WrongPin && set_pin { (self.dialog_link("", item, "pin", language.say("Set PIN…", "PIN setzen…"))) }
-                    }
+                    @if try_code { (self.dialog_links("", &with_codes, "try", language.say("Test a code…", "Code testen…"))) }
+                    @if self.last_login != LastLogin::Accepted && resync { (self.dialog_links("", &with_codes, "resync", language.say("Resync…", "Synchronisieren…"))) }
+                    @if self.last_login == LastLogin::WrongPin && set_pin { (self.dialog_links("", &usable, "pin", language.say("Set PIN…", "PIN setzen…"))) }
                 }
                 DiagnosisReason::TokenForbidden | DiagnosisReason::UserForbidden | DiagnosisReason::Forwarded => {
                     @if self.rules.is_some() { (button("", "/manage/policies", None, language.say("Policies", "Richtlinien"))) }

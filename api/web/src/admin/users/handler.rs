@@ -14,6 +14,7 @@ use tessera_core::decide::system::policy::GetEffectiveRules;
 use tessera_core::decide::tokens::lifecycle::{Reset, SetActive};
 use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
+use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::users::block_user::SetBlocked;
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
@@ -26,12 +27,12 @@ use super::view::{LastLogin, UserPage, UserToken};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::tokens::handler::token_permissions;
+use crate::admin::tokens::handler::permissions_on;
 use crate::admin::tokens::lost;
-use crate::admin::tokens::row::{self, full_name, user_url};
+use crate::admin::tokens::row::{full_name, user_url};
 use crate::components::audit_event::{EventKind, RecentEvents};
 use crate::components::timestamp::format_absolute;
-use crate::components::token::{State, TokenTypeLabel, token_url};
+use crate::components::token::{TokenTypeLabel, token_url};
 use crate::layout::Section;
 
 /// `ANY /manage/users/{realm}/{login}`.
@@ -74,7 +75,8 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         |name: &str| entry.as_ref().and_then(|entry| entry.attributes.get(name)).map_or("", String::as_str);
     let name = full_name(field("givenname"), field("surname"), login);
     let contact_lines = contact_lines(["description", "mobile", "phone", "email"].map(field));
-    let mut permissions = token_permissions(&ctx, Some(&[RealmName::normalized(&realm)]));
+    let listed = rows.as_deref().unwrap_or_default();
+    let mut permissions = permissions_on(&call, &ctx, &[RealmName::normalized(&realm)], listed).await;
     permissions.set_pin &= diagnosis.uses_token_pin;
     let lock_ends = diagnosis.protection.tokens.iter().map(|token| token.locked_until);
     let content = UserPage {
@@ -91,6 +93,7 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
             .map(|open| (open, format_absolute(ctx.language, &ctx.zone, open.expires_at))),
         linked_resolver: diagnosis.linked_resolver.as_ref().map(ToString::to_string),
         person: diagnosis.person.as_ref(),
+        status: diagnosis.status,
         blocked_since: diagnosis
             .person
             .as_ref()
@@ -99,7 +102,7 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         protection: &diagnosis.protection,
         lock_ends: lock_ends.map(|end| Some(ctx.timestamp(&call, end?))).collect(),
         last_login: last_login(&recent_events),
-        tokens: &to_user_tokens(&ctx, rows.as_deref().unwrap_or_default(), &diagnosis),
+        tokens: &to_user_tokens(listed, &diagnosis),
         are_tokens_unknown: rows.is_none(),
         rules: rules.as_deref(),
         folds_rules: !ctx.uses_token_pins,
@@ -208,29 +211,22 @@ async fn entry(
     Ok(first.next().map(|user| user.entry))
 }
 
-fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) -> Vec<UserToken> {
+fn to_user_tokens(rows: &[TokenRow], diagnosis: &Diagnosis) -> Vec<UserToken> {
     let item = |token: &TokenRow| {
         let found = diagnosis.tokens.iter().find(|found| found.serial == token.serial);
-        let is_forbidden =
-            |reason| matches!(reason, DiagnosisReason::TokenForbidden | DiagnosisReason::OutOfScope);
-        let state = match found.map(|found| found.reason) {
-            _ if token.is_lost() => State::Lost,
-            Some(reason) if is_forbidden(reason) => State::Forbidden,
-            Some(DiagnosisReason::Suspended) => State::Suspended,
-            Some(DiagnosisReason::Corrupt) => State::Corrupt,
-            Some(DiagnosisReason::Unpaired) => State::Unpaired,
-            _ => row::state(ctx.now, token),
-        };
         UserToken {
             serial: token.serial.to_string(),
             address: token_url(token.serial.as_str()),
             description: token.description.clone(),
             kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
-            state,
+            state: token.state,
+            is_forbidden: found.is_some_and(|found| {
+                matches!(found.reason, DiagnosisReason::TokenForbidden | DiagnosisReason::OutOfScope)
+            }),
         }
     };
     let mut items: Vec<UserToken> = rows.iter().map(item).collect();
-    items.sort_by_key(|item| item.state == State::Lost);
+    items.sort_by_key(|item| item.state == TokenState::Lost);
     items
 }
 

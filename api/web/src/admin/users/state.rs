@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_api_ops::person::{explanation, match_label, state_label};
+use tessera_api_ops::person::{explanation, match_label};
 use tessera_core::decide::person::PersonState;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, name_of};
 
 use super::view::UserPage;
+use crate::admin::user_list::view::status_label;
 use crate::components::button;
 use crate::components::form::dialog_buttons;
 use crate::components::status::StatusStyle;
@@ -17,15 +18,16 @@ use crate::components::status::StatusStyle;
 impl UserPage<'_> {
     pub(super) fn state(&self, language: Language) -> Html {
         let Some(person) = self.person else { return html! {} };
-        let style = match person.state() {
-            PersonState::Enrolled => StatusStyle::Healthy,
-            PersonState::New | PersonState::Reset => StatusStyle::New,
-            PersonState::Unknown => StatusStyle::Warn,
-            PersonState::Blocked | PersonState::Departed => StatusStyle::Error,
+        let (style, label) = match self.status {
+            Some(status) => status_label(language, status),
+            None if person.state() == PersonState::Departed => {
+                (StatusStyle::Error, language.say("Departed", "Ausgeschieden"))
+            }
+            None => (StatusStyle::Warn, language.say("Unknown", "Unbekannt")),
         };
         html! {
             p #state {
-                (style.badge(&state_label(language, person.state()))) " · " (explanation(language, person))
+                (style.badge(&label)) " · " (explanation(language, person))
                 @if let Some(since) = &self.blocked_since { " " span.soft { (since.render_long(language)) } }
             }
             @for (account, matched) in &person.accounts {

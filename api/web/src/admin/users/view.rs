@@ -7,6 +7,8 @@ use tessera_core::decide::login::diagnosis::{DiagnosisReason, OpenInvitation};
 use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::ProtectionStatus;
 use tessera_core::decide::system::policy::EffectiveRule;
+use tessera_core::decide::tokens::state::TokenState;
+use tessera_core::decide::user_status::UserStatus;
 use tessera_core::import::DEFAULT_DESCRIPTION;
 
 use super::access::Access;
@@ -18,7 +20,7 @@ use crate::admin::tokens::view::TokenPermissions;
 use crate::components::audit_event::{self, RecentEvents};
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{dialog_buttons, url_encode};
-use crate::components::token::{State, TokenTypeLabel, undo_notice};
+use crate::components::token::{TokenTypeLabel, state_badge, undo_notice};
 use crate::components::{Form, Icon, Timestamp, button, hidden_input};
 use crate::layout::Section;
 
@@ -43,7 +45,9 @@ pub(crate) struct UserToken {
     pub(crate) address: String,
     pub(crate) description: String,
     pub(crate) kind: TokenTypeLabel,
-    pub(crate) state: State,
+    pub(crate) state: TokenState,
+    /// Whether a policy or the token's scope rules out the user's logins with it.
+    pub(crate) is_forbidden: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -64,6 +68,7 @@ pub(crate) struct UserPage<'a> {
     pub(crate) invitation: Option<(OpenInvitation, String)>,
     pub(crate) linked_resolver: Option<String>,
     pub(crate) person: Option<&'a PersonStatus>,
+    pub(crate) status: Option<UserStatus>,
     pub(crate) blocked_since: Option<Timestamp>,
     pub(crate) last_login: LastLogin,
     pub(crate) protection: &'a ProtectionStatus,
@@ -95,10 +100,16 @@ impl UserPage<'_> {
         self.form().button(class, "action", action, text)
     }
 
-    fn token_action_button(&self, item: &UserToken, action: &str, text: &str) -> Html {
+    pub(super) fn token_action_button(
+        &self,
+        class: &str,
+        item: &UserToken,
+        action: &str,
+        text: &str,
+    ) -> Html {
         let content = html! {
             (hidden_input("back", &self.url()))
-            button.button name="action" value=(action) { (text) }
+            button.button.(class) name="action" value=(action) { (text) }
         };
         Form { action: &item.address, csrf: self.csrf }.wrap("", &content)
     }
@@ -132,6 +143,7 @@ impl UserPage<'_> {
                 p.soft { (self.login) "@" (self.realm) @for detail in self.contact_details { " · " (detail) } }
                 (self.diagnosis(language))
                 (self.state(language))
+                (self.permissions.remark(language))
                 div.halves {
                     (self.tokens(language))
                     (self.access.render_applications(language))
@@ -183,7 +195,7 @@ impl UserPage<'_> {
                 @if let [only] = self.tokens {
                     @if set_pin { (self.dialog_link("", only, "pin", language.say("Set PIN…", "PIN setzen…"))) }
                 }
-                @if lost && self.tokens.iter().any(|item| item.state != State::Unpaired) {
+                @if lost && self.tokens.iter().any(|item| item.state != TokenState::Pending) {
                     (button("", &format!("{}?ask=lost", self.url()), None, language.say("Lost phone…", "Handy verloren…")))
                 }
                 // Offer this action even if the user has no active tokens, since the user may still have sessions or
@@ -223,12 +235,13 @@ impl UserPage<'_> {
                 div {
                     h3 { a href={ (item.address) "?back=" (back) } { (name) } }
                     p.soft { (item.kind.name(language)) ", " (item.serial) }
+                    @if item.is_forbidden { p.problem { (language.say("Not allowed for this user’s logins", "Für Anmeldungen dieses Benutzers nicht erlaubt")) } }
                 }
-                (item.state.render(language))
-                @if item.state == State::Locked && self.permissions.may_reset {
-                    (self.token_action_button(item, "unlock", language.say("Unlock", "Entsperren")))
-                } @else if item.state == State::Disabled && self.permissions.enable {
-                    (self.token_action_button(item, "enable", language.say("Enable", "Aktivieren")))
+                (state_badge(language, item.state))
+                @if item.state == TokenState::Locked && self.permissions.may_reset {
+                    (self.token_action_button("", item, "unlock", language.say("Unlock", "Entsperren")))
+                } @else if item.state == TokenState::Disabled && self.permissions.enable {
+                    (self.token_action_button("", item, "enable", language.say("Enable", "Aktivieren")))
                 }
                 a.button.round href={ (item.address) "?back=" (back) } aria-label=(say!(language, "Details for {0}", "Details zu {0}", item.serial)) { (Icon::More) }
             }

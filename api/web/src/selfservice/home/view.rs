@@ -2,9 +2,9 @@
 
 use maud::{Html, html};
 use tessera_api_http::say;
+use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_core::record::TokenType;
 
-use crate::components::token::State;
 use crate::components::{Icon, Note, Tone};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer, invitation_note};
 use crate::selfservice::token::view::TokenCard;
@@ -153,7 +153,7 @@ impl Home<'_> {
 
 fn buttons(viewer: Viewer<'_>, method: &TokenCard) -> Html {
     let name = method.name(viewer.language);
-    let verb = if method.state == State::Unpaired {
+    let verb = if method.state == State::Pending {
         viewer.say("Finish", "Abschließen")
     } else {
         viewer.say("Test", "Testen")

@@ -5,6 +5,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::selfservice::account::{ADDRESS_KEYS, OwnToken, mask_address};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
+use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_core::decide::usage::limits::UnusableReason;
 use tessera_core::policy::catalogue::selfservice::{
     DELETE, DISABLE, ENABLE, RESET, SET_DESCRIPTION, SET_MOTP_PIN, UNASSIGN, VERIFY,
@@ -12,26 +13,22 @@ use tessera_core::policy::catalogue::selfservice::{
 use tessera_core::record::{TokenType, token_info};
 
 use super::view::{TokenCard, TokenPage};
-use crate::components::token::State;
 use crate::local_time;
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home};
 
 impl PortalContext {
     pub(crate) fn token_card(&self, call: &Call, token: &OwnToken) -> TokenCard {
         let state = match token.unusable_reason {
-            _ if !token.is_finished() => State::Unpaired,
-            None if token.codes_left == Some(0) => State::Expired,
+            _ if !token.is_finished() => State::Pending,
+            None if token.codes_left == Some(0) => State::UsedUp,
             None | Some(UnusableReason::OutOfScope) => State::Ready,
             Some(UnusableReason::Inactive) if token.row.is_lost() => State::Lost,
             Some(UnusableReason::Inactive) => State::Disabled,
             Some(UnusableReason::Locked) => State::Locked,
             Some(UnusableReason::NotYetValid) => State::NotYetValid,
             Some(UnusableReason::RealmMismatch) => State::Forbidden,
-            Some(
-                UnusableReason::CountExceeded
-                | UnusableReason::SuccessCountExceeded
-                | UnusableReason::Expired,
-            ) => State::Expired,
+            Some(UnusableReason::CountExceeded | UnusableReason::SuccessCountExceeded) => State::UsedUp,
+            Some(UnusableReason::Expired) => State::Expired,
         };
         let target = ADDRESS_KEYS.into_iter().find_map(|key| token_info::text(&token.row.info.0, key));
         // Recovery codes cannot be tested, because the test would consume one.

@@ -3,10 +3,10 @@
 use maud::{Html, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::tokens::state::TokenState as State;
 
 use crate::components::form::url_encode;
-use crate::components::status::StatusStyle;
-use crate::components::token::{State, TokenTypeLabel};
+use crate::components::token::{TokenTypeLabel, state_badge};
 use crate::components::{Timestamp, field};
 use crate::flow::Flow;
 use crate::selfservice::form_error::{FormError, error_note};
@@ -61,13 +61,6 @@ impl TokenCard {
         if self.description.is_empty() { label.to_owned() } else { format!("{label} ({name})") }
     }
 
-    fn badge(&self, language: Language) -> Html {
-        match self.codes_left {
-            Some(0) => StatusStyle::Error.badge(&language.say("Used up", "Aufgebraucht")),
-            _ => self.state.render(language),
-        }
-    }
-
     pub(crate) fn list_item(&self, viewer: Viewer<'_>, buttons: &Html) -> Html {
         let language = viewer.language;
         html! {
@@ -82,7 +75,7 @@ impl TokenCard {
                         @else if self.description.is_empty() { span { (self.serial) } " " }
                         @if let Some(used) = &self.last_used { span { (viewer.say("last used ", "zuletzt benutzt ")) (used.render_inline(language)) } }
                     }
-                    @if self.state != State::Ready { p { (self.badge(language)) } }
+                    @if self.state != State::Ready { p { (state_badge(language, self.state)) } }
                 }
                 div.buttons { (buttons) }
             }
@@ -128,7 +121,7 @@ impl TokenPage<'_> {
         let body = html! {
             div.block.question {
                 (error_note(viewer, self.error))
-                p { (method.badge(viewer.language)) }
+                p { (state_badge(viewer.language, method.state)) }
                 @if is_allowed("rename") {
                     (viewer.form(&address, "rename", "card form-card", &html! {
                         (field("description", "Name", viewer.say("For example: Work phone", "Zum Beispiel: Diensthandy"), None,

@@ -7,13 +7,13 @@ use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::change_token::{BlockTokens, Change, ChangeToken};
 use tessera_core::decide::selfservice::verify_factor::responds_out_of_band;
+use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_core::policy::catalogue::selfservice::{DISABLE, RESYNC};
 use tessera_core::record::{SessionStage, TokenType};
 
 use super::view;
 use crate::components::Icon;
 use crate::components::form::url_encode;
-use crate::components::token::State;
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use crate::selfservice::form_error::FormError;
 use crate::selfservice::second_factor::handler::can_drift;

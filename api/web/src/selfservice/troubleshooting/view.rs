@@ -2,10 +2,10 @@
 
 use maud::{Html, html};
 use tessera_api_http::reply::svg_uri;
+use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_core::record::TokenType;
 
 use crate::components::form::url_encode;
-use crate::components::token::State;
 use crate::components::{Icon, field, hidden_input};
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};

@@ -9,12 +9,14 @@ use std::sync::Arc;
 use crate::context::Context;
 use crate::decide::directory::user::{search_users, users_by_id};
 use crate::decide::directory::{is_deleted, resolver_ref};
+use crate::decide::person::departure;
 use crate::decision::Stop;
 use crate::decision::availability::{Availability, Outage};
 use crate::decision::facts::{LongList, Question, SerialPage};
-use crate::record::ResolverKind;
+use crate::record::{IndexKey, ResolverKind};
 use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
-use crate::user::{ResolverSpec, UserEntry, UserId};
+use crate::state::serials;
+use crate::user::{ResolverSpec, Serial, UserEntry, UserId};
 
 /// Maximum number of users per resolver to look up by ID. Above this, all users are listed in one query, which the
 /// server may truncate.
@@ -51,16 +53,22 @@ pub(super) struct OwnerInfo {
     pub(super) description: Box<str>,
     /// The requested attributes, in the order of the request.
     pub(super) fields: Box<[Box<str>]>,
+    /// The tokens that are those of a former holder of the ID, each with that holder's login.
+    pub(super) suspended: Box<[(Serial, Box<str>)]>,
 }
 
 impl OwnerInfo {
-    fn new(entry: &UserEntry, fields: &[String]) -> Self {
+    fn new(cx: &mut Context<'_>, spec: &ResolverSpec, entry: &UserEntry, fields: &[String]) -> Self {
+        let owned = cx.view.untracked_state().index(&IndexKey::TokensOfOwner(entry.account_in(spec))).1;
+        let suspension =
+            |serial| departure::find(cx, &serial, Some(entry)).map(|found| (serial, found.login));
         let attribute =
             |name: &str| entry.attributes.get(name).map(|text| &**text).unwrap_or_default().into();
         Self {
             login: entry.login.as_str().into(),
             description: attribute("description"),
             fields: fields.iter().map(|name| attribute(name)).collect(),
+            suspended: serials(owned).filter_map(suspension).collect(),
         }
     }
 }
@@ -94,7 +102,8 @@ impl ResolverOwners {
         let mut sample_size = ID_LOOKUPS_MAX;
         if ids.len() > ID_LOOKUPS_MAX {
             cx.acquire_permit(LongList::Users, page)?;
-            owners.add(search_users(cx, spec, &[])?, ids, fields);
+            let users = search_users(cx, spec, &[])?;
+            owners.add(cx, users, (spec, ids), fields);
             let kind = resolver_ref(cx, spec).map(|resolver| resolver.definition.kind);
             let may_truncate =
                 matches!(kind, Some(ResolverKind::Ldap | ResolverKind::Sql | ResolverKind::Scim));
@@ -110,7 +119,8 @@ impl ResolverOwners {
         let step = (ids.len() - listed).div_ceil(sample_size).max(1);
         let missing =
             ids.iter().filter(|id| !owners.found.contains_key(*id)).step_by(step).cloned().collect();
-        owners.add(users_by_id(cx, spec, missing, page.cloned())?, ids, fields);
+        let users = users_by_id(cx, spec, missing, page.cloned())?;
+        owners.add(cx, users, (spec, ids), fields);
         if step > 1 && owners.found.len() > listed {
             let outage = Outage(format!("the user list of resolver {} is truncated", name_of(spec)));
             cx.outages.push(outage.clone());
@@ -119,13 +129,19 @@ impl ResolverOwners {
         Ok(owners)
     }
 
-    fn add(&mut self, users: Availability<Vec<Arc<UserEntry>>>, ids: &BTreeSet<UserId>, fields: &[String]) {
+    fn add(
+        &mut self,
+        cx: &mut Context<'_>,
+        users: Availability<Vec<Arc<UserEntry>>>,
+        (spec, ids): (&ResolverSpec, &BTreeSet<UserId>),
+        fields: &[String],
+    ) {
         match users {
             Availability::Available(users) => {
                 let requested = users.into_iter().filter(|entry| ids.contains(&entry.user_id));
                 self.found.append(
                     &mut requested
-                        .map(|entry| (entry.user_id.clone(), OwnerInfo::new(&entry, fields)))
+                        .map(|entry| (entry.user_id.clone(), OwnerInfo::new(cx, spec, &entry, fields)))
                         .collect(),
                 );
             }

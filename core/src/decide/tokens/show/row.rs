@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use super::filter::NO_USER_INFO;
 use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
-use super::status::TokenGroup;
 use crate::context::Context;
 use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::person::departure::has_unknown_owner;
-use crate::decide::person::factor::awaits_setup;
+use crate::decide::tokens::state::{TokenState, TokenStates};
 use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;
@@ -70,7 +69,7 @@ pub struct TokenRow {
     pub realms: Vec<RealmName>,
     /// The `User.*` fields.
     pub user: RowUser,
-    pub group: TokenGroup,
+    pub state: TokenState,
 }
 
 impl TokenRow {
@@ -97,7 +96,7 @@ pub struct RowUser {
     pub fields: Vec<(String, String)>,
     /// Whether the owner could not be looked up.
     pub is_unavailable: bool,
-    /// The last known login of an owner who no longer exists.
+    /// The last known login of an owner who no longer exists, even if someone else has their ID now.
     pub former_username: Option<String>,
 }
 
@@ -247,9 +246,21 @@ pub(super) fn row(
         last_match_at: usage.last_match_at,
         realms: token.realms.clone(),
         user: row_user(cx, page_token, name, user_fields),
-        group: TokenGroup::from_token(&TokenHead::from(&**token), &usage, cx.facts.now)
-            .or_pending(|| awaits_setup(token)),
+        state: row_state(cx, page_token, &usage, name),
     }
+}
+
+/// Adds what the owner's resolver has said to the state that a scan finds.
+fn row_state(cx: &Context<'_>, listed: &PageToken, usage: &UsageV1, name: OwnerName<'_>) -> TokenState {
+    let (serial, token) = (listed.serial.as_str(), &*listed.token);
+    let states = TokenStates::new(cx.view.untracked_state(), cx.facts.now);
+    let is_suspended = match name {
+        OwnerName::Found(holder) => holder.suspended.iter().any(|(other, _)| *other == listed.serial),
+        OwnerName::Gone | OwnerName::Unknown(_) => states.has_departure(serial),
+    };
+    let state = states.of((serial, &TokenHead::from(token)), usage, is_suspended);
+    let is_orphaned = state.is_usable() && token.owner.is_some() && matches!(name, OwnerName::Gone);
+    if is_orphaned { TokenState::Orphaned } else { state }
 }
 
 fn row_user(cx: &Context<'_>, listed: &PageToken, name: OwnerName<'_>, user_fields: &[String]) -> RowUser {
@@ -279,7 +290,12 @@ fn row_user(cx: &Context<'_>, listed: &PageToken, name: OwnerName<'_>, user_fiel
             user_id: owner.user_id.to_string(),
             description: name.description.to_string(),
             fields,
-            ..RowUser::default()
+            is_unavailable: false,
+            former_username: name
+                .suspended
+                .iter()
+                .find(|(serial, login)| *serial == listed.serial && !login.is_empty())
+                .map(|(_, login)| login.to_string()),
         },
     }
 }

@@ -5,10 +5,11 @@
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
+use std::ops::{Deref, Range};
 
-use super::{Candidate, LazyUsage, TokenGroup};
+use super::{Candidate, LazyUsage};
 use crate::configuration::Configuration;
+use crate::decide::tokens::state::TokenState;
 use crate::decide::usage::lockout::effective_fail_count;
 use crate::decision::Refusal;
 use crate::record::{RawStr, TokenHead};
@@ -62,10 +63,12 @@ impl SortBy {
     /// key encodes the first bytes of the text.
     ///
     /// `sort_page` fills in keys that depend on other tokens or on resolvers.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "few states need attention")]
     pub(super) fn sort_key<'a>(
         self,
         token: &TokenHead<'a>,
         usage: LazyUsage<'_>,
+        state: &dyn Deref<Target = TokenState>,
         now: UnixMillis,
     ) -> (u64, Option<RawStr<'a>>) {
         let at = |instant: Option<UnixMillis>| instant.map_or(0, |at| at.0);
@@ -84,7 +87,12 @@ impl SortBy {
             Self::LastSuccess => return (at(usage.last_success_at), None),
             Self::State => {
                 let since = u64::MAX - at(usage.last_success_at);
-                return (TokenGroup::from_token(token, usage, now).sort_priority() << 62 | since >> 2, None);
+                let priority: u64 = match **state {
+                    TokenState::Locked => 0,
+                    TokenState::Expiring | TokenState::Expired => 1,
+                    other => 2 + u64::from(other == TokenState::Unassigned),
+                };
+                return (priority << 62 | since >> 2, None);
             }
             Self::Id | Self::Serial | Self::ResolverId | Self::ResolverSpec => return (0, None),
         };

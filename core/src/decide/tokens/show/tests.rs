@@ -1,3 +1,5 @@
+mod states;
+
 use super::*;
 
 use crate::decide::fixtures::{add_policy, add_token, root_admin};

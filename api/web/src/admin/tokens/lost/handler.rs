@@ -6,15 +6,18 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::tokens::lost_device::ReportLost;
-use tessera_core::decide::tokens::losttoken::LostToken;
+use tessera_core::decide::tokens::losttoken::{LostToken, Submission};
 use tessera_core::decide::tokens::replace_by_link::ReplaceByLink;
-use tessera_core::decide::tokens::show::{ShowTokens, TokenGroup, TokenRow};
-use tessera_core::decision::Refusal;
+use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
+use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::resolver::resolver_name::name_of;
+use tessera_core::secret::SecretText;
+use tessera_core::time::UnixMillis;
 
 use super::view::{LostForm, Method, replacement_page, title};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::admin::tokens::actions::invalid;
 use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row;
 use crate::components::Icon;
@@ -45,7 +48,6 @@ pub(crate) async fn page(call: &Call, shown: &[TokenRow], back: &str) -> Result<
     let method = |token| Method {
         token,
         kind: kind(token),
-        state: row::state(ctx.now, token),
         is_selected: selected.contains(&token.serial.to_string()),
     };
     let form = LostForm {
@@ -59,6 +61,7 @@ pub(crate) async fn page(call: &Call, shown: &[TokenRow], back: &str) -> Result<
         problem,
         may_enroll: ctx.may_enroll(),
         has_public_url: call.shared.node.configuration().settings.selfservice_base_url().is_some(),
+        opened_at: ctx.now,
         back,
         csrf: &ctx.csrf,
     };
@@ -88,7 +91,7 @@ async fn tokens_of_owners(call: &Call, shown: &[TokenRow]) -> Result<Vec<TokenRo
         let is_elsewhere = shown.iter().all(|other| other.realms != token.realms);
         let is_passkey = kind(token).icon == Icon::Fingerprint;
         (
-            token.group == TokenGroup::Pending,
+            token.state == TokenState::Pending,
             is_elsewhere,
             is_passkey,
             !kind(token).shows_codes,
@@ -98,12 +101,14 @@ async fn tokens_of_owners(call: &Call, shown: &[TokenRow]) -> Result<Vec<TokenRo
     Ok(tokens)
 }
 
-/// Selects the only token shown and, unless that is another kind of device, everything that a phone can hold.
+/// Selects the only token shown and, unless that is another kind of device, everything that a phone can hold. A token
+/// of an unknown kind is selected, because the lost phone would otherwise keep working.
 fn suggestion(shown: &[TokenRow], tokens: &[TokenRow]) -> Vec<String> {
     let fits_phone = |token: &&TokenRow| {
-        matches!(kind(token).icon, Icon::Phone | Icon::Message | Icon::Fingerprint)
+        (matches!(kind(token).icon, Icon::Phone | Icon::Message | Icon::Fingerprint | Icon::Token)
+            || matches!(token.token_type, "remote" | "radius"))
             && !token.is_lost()
-            && token.group != TokenGroup::Pending
+            && token.state != TokenState::Pending
     };
     let only = shown.first().filter(|_| shown.len() == 1);
     let is_phone = only.as_ref().is_none_or(fits_phone);
@@ -115,12 +120,22 @@ fn suggestion(shown: &[TokenRow], tokens: &[TokenRow]) -> Vec<String> {
         .collect()
 }
 
+/// Identifies the form and its choices, so that a reload shows the password that was read out.
+fn submission(call: &Call, ctx: &AdminContext) -> Result<Option<Submission>, Failure> {
+    let params = &call.params;
+    let choices =
+        ["opened_at", "type", "valid_hours", "max_logins"].map(|name| params.text(name).unwrap_or_default());
+    let secret =
+        SecretText::new(format!("{} {} {}", ctx.csrf, choices.join(" "), params.list("lost").join(" ")));
+    Ok(params.number("opened_at")?.map(|at| Submission { opened_at: UnixMillis(at), secret }))
+}
+
 async fn submit(call: &Call, ctx: &AdminContext, tokens: &[TokenRow], back: &str) -> Result<Reply, Failure> {
     let (params, language) = (&call.params, ctx.language);
     let selected = params.list("lost");
     let Some(first) = tokens.iter().find(|token| selected.contains(&token.serial.to_string())) else {
         let problem = language.say("Select at least one method.", "Wählen Sie mindestens eine Methode aus.");
-        return Err(Refusal::Invalid(problem.to_owned()).into());
+        return Err(invalid(problem));
     };
     let (serial, also) =
         (first.serial.clone(), selected.iter().map(|serial| serial.as_str().into()).collect());
@@ -131,6 +146,16 @@ async fn submit(call: &Call, ctx: &AdminContext, tokens: &[TokenRow], back: &str
                 .redirect_to(call, back));
         }
         Some("link") => {
+            let known = params.list("pending");
+            let is_new = |token: &TokenRow| {
+                token.state == TokenState::Pending && !known.contains(&token.serial.to_string())
+            };
+            if first.is_lost() && tokens.iter().any(is_new) {
+                return Err(invalid(language.say(
+                    "A link has already been created, and it still works. Confirm again to replace it.",
+                    "Es wurde bereits ein Link erstellt, der weiterhin gilt. Bestätigen Sie erneut, um ihn zu ersetzen.",
+                )));
+            }
             let sent = call.run_as_action(ACTION, ReplaceByLink { serial, also }).await?;
             let until = ctx.timestamp(call, sent.expires_at);
             link_page(language, sent.link.expose(), sent.sent_to.as_deref(), &until, back)
@@ -144,6 +169,7 @@ async fn submit(call: &Call, ctx: &AdminContext, tokens: &[TokenRow], back: &str
                 valid_hours: params.number("valid_hours")?,
                 max_logins,
                 requires_message: matches!(kind, Some("sms" | "email")),
+                submission: submission(call, ctx)?,
                 ..LostToken::default()
             };
             let replacement = call.run_as_action(ACTION, request).await?;

@@ -9,10 +9,12 @@ use tessera_api_http::say;
 use tessera_core::decide::tokens::losttoken::Replacement;
 use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
 use tessera_core::decide::tokens::show::TokenRow;
+use tessera_core::decide::tokens::state::TokenState;
+use tessera_core::time::UnixMillis;
 
 use crate::components::form::{alert, dialog_buttons, dropdown};
-use crate::components::token::{State, TokenTypeLabel};
-use crate::components::{Form, Note, Tone, button, copyable_secret, field};
+use crate::components::token::{TokenTypeLabel, state_badge};
+use crate::components::{Form, Note, Tone, button, copyable_secret, field, hidden_input};
 
 pub(super) const fn title(language: Language) -> &'static str {
     language.say("Lost device", "Verlorenes Gerät")
@@ -21,7 +23,6 @@ pub(super) const fn title(language: Language) -> &'static str {
 pub(super) struct Method<'a> {
     pub(super) token: &'a TokenRow,
     pub(super) kind: TokenTypeLabel,
-    pub(super) state: State,
     pub(super) is_selected: bool,
 }
 
@@ -33,6 +34,7 @@ pub(super) struct LostForm<'a> {
     pub(super) problem: Option<String>,
     pub(super) may_enroll: bool,
     pub(super) has_public_url: bool,
+    pub(super) opened_at: UnixMillis,
     pub(super) back: &'a str,
     pub(super) csrf: &'a str,
 }
@@ -41,20 +43,25 @@ impl LostForm<'_> {
     pub(super) fn render(&self, language: Language) -> Html {
         let content = html! {
             (alert(self.problem.as_deref()))
+            // With these, a repeated submission is recognized.
+            (hidden_input("opened_at", &self.opened_at.0.to_string()))
+            @for Method { token, .. } in self.methods.iter().filter(|method| method.token.state == TokenState::Pending) {
+                (hidden_input("pending[]", token.serial.as_str()))
+            }
             fieldset.stack {
                 legend.label { (language.say("Which methods were on the device?", "Welche Methoden waren auf dem Gerät?")) }
-                @for Method { token, kind, state, is_selected } in &self.methods {
+                @for Method { token, kind, is_selected } in &self.methods {
                     label.tick {
                         input type="checkbox" name="lost[]" value=(token.serial.as_str()) checked[*is_selected];
                         span {
                             (kind.name(language)) " "
                             span.soft { (token.serial.as_str()) @if !token.description.is_empty() { " · " (token.description) } }
-                            @if !token.active { " " (state.render(language)) }
+                            @if !token.active { " " (state_badge(language, token.state)) }
                         }
                     }
                 }
-                p.soft.small { (language.say("They stop working immediately, and the user is signed out of the portal.",
-                    "Sie werden sofort deaktiviert, und der Benutzer wird vom Portal abgemeldet.")) }
+                p.soft.small { (language.say("They stop working immediately, and the user is signed out of the portal. Deselect a hardware token that the user still has.",
+                    "Sie werden sofort deaktiviert, und der Benutzer wird vom Portal abgemeldet. Wählen Sie ein Hardware-Token ab, das der Benutzer noch hat.")) }
             }
             (self.replacement(language))
             (self.limits(language))
