@@ -43,7 +43,7 @@ impl<'a> Table<'a> {
             groups.extend([self.users(), self.first_factor()]);
         }
         if self.has_rules() && self.is_connected() {
-            groups.extend([self.methods(), self.further_rules()]);
+            groups.extend([self.methods(), self.further_rules(), self.wording()]);
         }
         groups
     }
@@ -74,8 +74,8 @@ impl<'a> Table<'a> {
         let name = match self.stored {
             Some(entry) => Field::hidden("name", entry.application.name.as_str()),
             None => Field::new("name", "Name", Text).values(self.adopted_client).help(say(
-                "Without spaces, such as vpn. Users see this name.",
-                "Ohne Leerzeichen, etwa vpn. Benutzer sehen diesen Namen.",
+                "Without spaces, such as vpn. Users see this name until you set a title.",
+                "Ohne Leerzeichen, etwa vpn. Benutzer sehen diesen Namen, bis Sie einen Titel festlegen.",
             )),
         };
         let kinds = ApplicationKind::ALL.map(|kind| (kind.name(), kind_label(self.language, kind)));
@@ -172,6 +172,24 @@ impl<'a> Table<'a> {
             ));
         let title = say("Allow only certain methods", "Nur bestimmte Methoden erlauben");
         Group::new([field]).class("methods").collapsible(title, !stored.is_empty())
+    }
+
+    fn wording(&self) -> Group<'a> {
+        let say = |english, german| self.language.say(english, german);
+        let stored = self.record().map(|record| &record.wording);
+        let title = Field::new("title", say("Title", "Titel"), Text)
+            .values(stored.map(|wording| &*wording.title))
+            .help(say(
+                "What users see instead of the name, such as Office VPN",
+                "Was Benutzer statt des Namens sehen, etwa Büro-VPN",
+            ));
+        let instructions = Field::new("instructions", say("Instructions", "Anleitung"), Text)
+            .values(stored.map(|wording| &*wording.instructions))
+            .help(say(
+                "One sentence in the portal that tells users what to type",
+                "Ein Satz im Portal, der erklärt, was einzugeben ist",
+            ));
+        Group::new([title, instructions])
     }
 
     fn further_rules(&self) -> Group<'a> {
