@@ -78,7 +78,6 @@ impl ErrorPage<'_> {
         }
     }
 
-    #[expect(clippy::too_many_lines, reason = "a table of texts")]
     pub(crate) const fn title_and_text(&self, language: Language) -> (&'static str, &'static str) {
         match self.kind {
             ErrorKind::Refused => (language.say("The action failed", "Aktion fehlgeschlagen"), ""),

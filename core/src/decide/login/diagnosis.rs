@@ -240,7 +240,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
     let UserResolution::Known(user) = &report.user else { return Ok(found) };
     user.record_in(&mut cx.audit);
     let is_unknown = found.person.as_ref().is_some_and(|person| person.reason == Reason::Outage);
-    found.status = Some(UserStatus::load(cx, user)?).filter(|_| !is_unknown);
+    found.status = if is_unknown { None } else { Some(UserStatus::load(cx, user)?) };
     found.protection = protection_status(cx, user, client);
     found.tokens = diagnose_tokens(cx, report, user, &found.protection);
     if let Some((serial, token, expires_at)) = usable_invitation(cx, user)? {

@@ -87,7 +87,7 @@ fn count(cx: &mut Context<'_>, users: &RealmUsers, application: &Application) ->
             }
             UserStatus::Invited => counts.invited += 1,
             UserStatus::Locked | UserStatus::Enrolled if has_usable_token(cx, users, user, application) => {
-                counts.enrolled += 1
+                counts.enrolled += 1;
             }
             UserStatus::Disabled | UserStatus::Blocked | UserStatus::Locked | UserStatus::Enrolled => {
                 counts.with_unusable_tokens += 1;
