@@ -138,7 +138,14 @@ cases! {
         assert_eq!(site.finish(&session, &new, None), Ok(true));
         assert_eq!(site.run_action(&session, AuthorizeActivityView), Err(Refusal::NoSession));
         assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession));
+        let unseen = site.begin(&session, "tan", None).unwrap();
         let codes = site.begin(&session, "tan", None).unwrap();
+        assert!(!site.token_exists(unseen.serial.as_str()));
+        let created = invite(&mut site);
+        let (other, new) = follow_link(&mut site, created.link.expose()).unwrap();
+        assert_eq!(site.finish(&other, &new, None), Ok(true));
+        assert_eq!(site.begin(&other, "tan", None), Err(Refusal::NoSession));
+        site.wait(300);
         assert_eq!(site.begin(&session, "tan", None), Err(Refusal::NoSession));
         let [(_, EnrollmentDetail::Json(list))] = codes.detail.as_slice() else { panic!("{codes:?}") };
         let codes: Vec<String> = serde_json::from_str(list).unwrap();
