@@ -76,6 +76,7 @@ test("a lost phone's methods all stop, and its replacement keeps the name", asyn
   await user.press("Your sign-in methods");
   await user.expectText("Replace your lost phone");
   await user.page.goBack();
+  await user.expectText("Deleted once the replacement works: Work phone");
   await user.press("Set up a replacement");
   const seed = await user.setUpPhone();
   await user.expectText("Setup complete");

@@ -62,9 +62,7 @@ async function walk(user, login, number, checkPage) {
   await user.page.goto(`${user.site}/selfservice/new/tan`);
   await user.press("(Show my codes|Codes anzeigen)");
   await waitAndCheck("codes", /not be shown again|nur jetzt/);
-  await user.page.goto(`${user.site}/selfservice/lost`);
-  await user.press("(Disable the selected|Auswahl)");
-  await waitAndCheck("blocked", /Still enabled|Weiterhin aktiv/);
+  const signedIn = await user.page.context().cookies();
   const { pathname, search } = new URL((await cluster.call("/admin/invite", { user: login, realm: REALM, type: "fido2", send: "false" })).link);
   await openAndCheck("link", pathname + search);
   await user.press("(Get started|Beginnen)");
@@ -75,6 +73,10 @@ async function walk(user, login, number, checkPage) {
   await user.fill("Code", nextCode(seed));
   await user.press("(Check|Prüfen)");
   await waitAndCheck("auth", /Login successful|Anmeldung erfolgreich/);
+  await user.page.context().addCookies(signedIn);
+  await user.page.goto(`${user.site}/selfservice/lost`);
+  await user.press("(Disable the selected|Auswahl)");
+  await waitAndCheck("blocked", /Still enabled|Weiterhin aktiv/);
 }
 
 describe("portal pages pass accessibility and layout checks", { concurrency: DEVICES.length }, () => {

@@ -82,6 +82,10 @@ impl Blocked<'_> {
             div.block { (method_list(viewer, self.lost)) }
             @if !self.replaceable.is_empty() {
                 (replace_button(viewer, self.replaceable, "begin", &html! { button.button.main { (label) } }))
+                p.soft.small.hint {
+                    (viewer.say("Deleted once the replacement works: ", "Wird gelöscht, sobald der Ersatz funktioniert: "))
+                    (self.replaceable.iter().map(|method| method.name(viewer.language)).collect::<Vec<_>>().join(", "))
+                }
             } @else if self.may_add {
                 p.after { a.button.main href="/selfservice/new" { (label) } }
             } @else {
