@@ -232,3 +232,39 @@ fn rows_can_be_limited_to_one_user_and_to_days() {
         assert_eq!(env.output(&[&["audit"], wrong].concat()).status.code(), Some(2), "{wrong:?}");
     }
 }
+
+#[test]
+fn an_export_for_one_user_leaves_out_their_namesakes() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "site", 1);
+    for (realm, users) in [("office", "ali:x:1:1::/:/\nAli:x:2:2::/:/\n"), ("lab", "ali:x:3:3::/:/\n")] {
+        std::fs::write(env.path(realm), users).unwrap();
+        env.run_ok(&["resolver", "add-passwd", realm, &env.path(realm)]);
+        env.run_ok(&["realm", "set", realm, "--resolver", realm]);
+    }
+    env.run_ok(&["realm", "alias", "lab", "--add", "research"]);
+    for login in ["ali@office", "Ali@office", "ali@lab", "gone@lab"] {
+        tessera(&["token", "check", "--owner", login, "123456", "--url", &env.urls[0]]).output().unwrap();
+    }
+    for (owner, columns) in [
+        ("ali", r#""ali","office""#),
+        ("Ali@office", r#""Ali","office""#),
+        ("ali@research", r#""ali","lab""#),
+        ("gone@lab", r#""gone","lab""#),
+    ] {
+        let file = env.path(&format!("{owner}.csv"));
+        env.run_ok(&["audit", "export", &file, "--csv", "--owner", owner]);
+        let csv = std::fs::read_to_string(&file).unwrap();
+        assert!(csv.trim_end().lines().count() == 2 && csv.contains(columns), "{owner}: {csv}");
+    }
+    env.run_expecting_failure(&[
+        "audit",
+        "export",
+        &env.path("x.csv"),
+        "--csv",
+        "--owner",
+        "ali",
+        "--realm",
+        "typo",
+    ]);
+}

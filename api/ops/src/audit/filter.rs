@@ -1,7 +1,9 @@
 //! Audit log filters: free text, event type and date range. The audit page and `/audit/search` take the same
 //! parameters, so that the page can be exported.
 
+use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Flag, Number, OneOf, Param, Text, optional};
+use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::audit::action::ActionClass as Class;
 use tessera_core::audit::detail::Detail;
@@ -9,10 +11,11 @@ use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::audit::source::SourceNote;
+use tessera_core::decide::admins::audit_access::RowsOfUser;
+use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::Refusal;
 use tessera_core::time::time_zone::{self, WallTime, Zone};
 use tessera_core::time::{DateTime, UnixMillis};
-use tessera_node::Node;
 
 use super::labels::{actions_matching, reasons_matching};
 use super::login_filter::LoginFilter;
@@ -38,8 +41,12 @@ pub const PARAMS: &[Param] = &[
         Text,
         "Tessera extension: searches user, serial, address, action and details; `*` is a wildcard",
     ),
-    optional("owner", Text, "Tessera extension: only the rows about the user with exactly this login"),
-    optional("owner_realm", Text, "Tessera extension: only the rows with exactly this realm"),
+    optional(
+        "owner",
+        Text,
+        "Tessera extension: only the rows about this user, such as `alice` in the default realm or `alice@lab`",
+    ),
+    optional("owner_realm", Text, "Tessera extension: the realm of `owner`"),
     optional("show", OneOf(&["refused", "changes", "logins"]), "Tessera extension: event type"),
     optional(
         "time",
@@ -134,24 +141,30 @@ pub fn read_zone(params: &Params) -> Result<Option<Zone>, Refusal> {
 }
 
 /// Adds the search's filters to the query. Dates are interpreted in `zone`, which defaults to the cluster's time zone.
-pub fn apply(query: Query, search: &Search, node: &Node, zone: Option<&Zone>) -> Query {
+pub async fn apply(
+    query: Query,
+    search: &Search,
+    call: &Call,
+    zone: Option<&Zone>,
+) -> Result<Query, Failure> {
+    let node = &call.shared.node;
     let written = time_range(search, zone.unwrap_or(&node.configuration().time_zone), node.store().now());
-    let query = Query { filter: filter(search), time_range: written, ..query };
-    match &search.logins {
+    let mut all = vec![filter(search)];
+    if !search.owner.is_empty() {
+        let realm = Some(search.owner_realm.clone()).filter(|realm| !realm.is_empty());
+        all.push(call.run(RowsOfUser(UserParams { realm, ..UserParams::login(&search.owner) })).await?);
+    }
+    let query = Query { filter: Filter::All(all), time_range: written, ..query };
+    Ok(match &search.logins {
         Some(logins) => logins.narrow(query),
         None => query,
-    }
+    })
 }
 
 fn filter(search: &Search) -> Filter {
     let mut all = Vec::new();
     if !search.text.is_empty() {
         all.push(free_text_filter(&search.text));
-    }
-    for (column, text) in [(Column::User, &search.owner), (Column::Realm, &search.owner_realm)] {
-        all.extend(
-            (!text.is_empty()).then(|| Filter::matching(column, patterns(column, text, Pattern::exactly))),
-        );
     }
     if !search.application.is_empty() {
         all.push(application_filter(&search.application));

@@ -87,9 +87,9 @@ impl TimeFilter {
 pub struct Search {
     /// Free text, such as a username, serial, address or action.
     pub text: String,
-    /// Selects the rows about the user with exactly this login, unless it is empty.
+    /// Selects the rows about this user, unless it is empty.
     pub owner: String,
-    /// Tells namesakes apart, unless it is empty.
+    /// The owner's realm. If it is empty, the name says it, or else it is the default realm.
     pub owner_realm: String,
     pub events: EventFilter,
     pub time: TimeFilter,

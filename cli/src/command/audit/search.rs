@@ -226,6 +226,9 @@ impl Search {
                 record.id
             ));
         }
+        if found.total_records == 0 && self.filters.owner.is_some_and(|login| login.contains('@')) {
+            output::note("here, --owner matches the login alone; pass the realm as --realm");
+        }
         output::note(&format!("{} of {} rows", found.page_records.len(), found.total_records));
         Ok(())
     }
@@ -319,11 +322,11 @@ pub(crate) struct Export {
     /// Write CSV for spreadsheets; a CSV export cannot be verified
     #[arg(long)]
     csv: bool,
-    /// Export only the rows about this user; needs --csv
+    /// Export only the rows about this user, such as `alice` in the default realm or `alice@lab`; needs --csv
     #[arg(long, value_name = "LOGIN", requires = "csv", value_parser = NonEmptyStringValueParser::new())]
     owner: Option<String>,
-    /// Export only the rows of this realm; needs --csv
-    #[arg(long, value_name = "REALM", requires = "csv", value_parser = NonEmptyStringValueParser::new())]
+    /// The realm of --owner
+    #[arg(long, value_name = "REALM", requires = "owner", value_parser = NonEmptyStringValueParser::new())]
     realm: Option<String>,
     #[command(flatten)]
     period: Period,

@@ -8,7 +8,7 @@ use crate::audit::account::{Accounts, Reader};
 use crate::audit::login_outcome::LoginResult;
 use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user};
 use crate::decide::rights::{
     GrantedRealms, granted_realms, is_permitted, require, require_permission_for_tokens, require_user,
 };
@@ -38,6 +38,35 @@ impl Request for ViewAudit {
         }
         cx.audit.success = true;
         Ok(())
+    }
+}
+
+/// Selects the rows about one user, and none of a namesake. Someone who has left is known only by their name.
+#[derive(Clone, Debug)]
+pub struct RowsOfUser(pub UserParams);
+
+impl Request for RowsOfUser {
+    type Reply = Filter;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Filter, Stop> {
+        require(cx, &VIEW)?;
+        if let Some(realm) = self.0.realm().filter(|name| cx.view.configuration().find_realm(name).is_none())
+        {
+            return Err(Refusal::NotFound(format!("realm {realm} not found")).into());
+        }
+        let found = identify_user(cx, &self.0)?;
+        if let UserResolution::Unknown(user) = &found {
+            let realm = user.realm.as_ref().map_or("", RealmName::as_str);
+            let realm = Filter::matching(Column::Realm, vec![Pattern::exactly(realm)]);
+            return Ok(Filter::All(vec![named(&user.login, Pattern::exactly), realm]));
+        }
+        let user = found.into_known_user()?.ok_or(Refusal::MissingParameter("owner"))?;
+        // In another realm, a row with only the name may be about a namesake.
+        let is_identified = Filter::negate(Filter::matching(Column::Account, vec![Pattern::exactly("")]));
+        let is_here = Filter::Any(vec![is_identified, lists_any(Column::Realm, [user.realm.as_str()])]);
+        Ok(Filter::All(vec![rows_of_user(cx, &user, &[], Reader::User), is_here]))
     }
 }
 

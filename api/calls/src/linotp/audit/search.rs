@@ -132,7 +132,7 @@ pub(crate) const SEARCH: Doc =
 pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
     let (query, page) = parse_query(&call.params)?;
     let criteria = filter::read(&call.params, true)?;
-    let query = filter::apply(query, &criteria, &call.shared.node, filter::read_zone(&call.params)?.as_ref());
+    let query = filter::apply(query, &criteria, &call, filter::read_zone(&call.params)?.as_ref()).await?;
     let csv = call.params.text("outform") == Some("csv");
     let with_names = call.params.has("headers");
     let (audit_log, found, permits) = find(&call, query).await?;

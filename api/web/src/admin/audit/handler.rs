@@ -30,7 +30,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         descending: true,
         skip: (page - 1).saturating_mul(ROWS_PER_PAGE),
         take: ROWS_PER_PAGE,
-        ..filter::apply(Query::default(), &search, &call.shared.node, Some(&ctx.zone))
+        ..filter::apply(Query::default(), &search, &call, Some(&ctx.zone)).await?
     };
     // Viewing the audit log itself appends an entry. Later pages therefore use the first page's timestamp as their
     // cutoff, so that rows do not shift between pages.

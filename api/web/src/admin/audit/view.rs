@@ -158,7 +158,7 @@ impl AuditPage<'_> {
                 }
                 label.span {
                     span.hidden { (language.say("Only this user", "Nur dieser Benutzer")) }
-                    input.input type="search" name="owner" value=(owner) placeholder=(language.say("Only this user", "Nur dieser Benutzer"))
+                    input.input type="search" name="owner" value=(owner) placeholder=(language.say("Only this user: name@realm", "Nur dieser Benutzer: Name@Realm"))
                         autocomplete="off" autocapitalize="none" spellcheck="false";
                 }
                 div.days {
@@ -221,7 +221,10 @@ impl AuditPage<'_> {
             div.empty {
                 h2 { (language.say("No matching events", "Keine Treffer")) }
                 p.soft {
-                    @if self.search.include_reads {
+                    @if !self.search.owner.is_empty() && self.search.owner_realm.is_empty() && !self.search.owner.contains('@') {
+                        (language.say("A name without @realm means the user in the default realm.",
+                            "Ein Name ohne @Realm meint den Benutzer im Standard-Realm."))
+                    } @else if self.search.include_reads {
                         (language.say("The search covers usernames, serials, IP addresses, actions and notes.",
                             "Durchsucht wurden Benutzernamen, Seriennummern, IP-Adressen, Aktionen und Anmerkungen."))
                     } @else {
@@ -342,8 +345,10 @@ fn columns(language: Language, row: &Row) -> Html {
     ];
     let link = |code: &str, text: &str| match code {
         "serial" if !text.contains(' ') => Some(format!("/manage/tokens/{}", url_encode(text))),
-        "user" => Some(user_events_url(text, &stored.realm)),
-        "client" => Some(format!("/manage/audit?q={}", url_encode(text))),
+        "user" if !stored.realm.is_empty() && !stored.realm.contains([',', ' ']) => {
+            Some(user_events_url(text, &stored.realm))
+        }
+        "user" | "client" => Some(format!("/manage/audit?q={}", url_encode(text))),
         _ => None,
     };
     html! {
