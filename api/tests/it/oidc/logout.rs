@@ -24,6 +24,7 @@ cases! {
     signing_out_anywhere_ends_every_session_of_the_browser,
     a_client_ends_the_portal_only_if_the_user_agrees,
     a_sign_in_ends_the_sessions_of_the_previous_user,
+    an_administrators_session_ends_when_it_is_replaced_but_not_for_another_site,
 }
 
 async fn without_a_cookie_or_hint_no_session_is_found(site: &Site<'_>) {
@@ -165,7 +166,7 @@ async fn signing_out_anywhere_ends_every_session_of_the_browser(site: &Site<'_>)
         browser.enter_password("/manage/login", server::ADMIN, server::PASSWORD).await;
         let copy = browser.clone();
         assert_eq!(open_parts(site, &copy).await, [true; 3], "{place}");
-        assert!(browser.open("/selfservice/login").await.text().contains("signed in as alice"));
+        assert!(browser.open("/selfservice/login").await.text().contains("signed in as alice and admin"));
         // The tab was opened before the last sign-in.
         let stale = Some("csrf_token=stale");
         let page = match place {
@@ -198,4 +199,16 @@ async fn a_sign_in_ends_the_sessions_of_the_previous_user(site: &Site<'_>) {
     assert!(!tokens.are_valid(site.node()).await);
     browser.sign_in(&site.wiki.url(""), "alice", PASSWORD, &site.otp()).await.code();
     assert_eq!(open_parts(site, &browser).await, [false, true, false]);
+}
+
+async fn an_administrators_session_ends_when_it_is_replaced_but_not_for_another_site(site: &Site<'_>) {
+    let mut browser = site.browser();
+    browser.enter_password("/manage/login", server::ADMIN, server::PASSWORD).await;
+    let mut first = browser.clone();
+    first.headers.push(("sec-fetch-site", "cross-site"));
+    first.open("/admin/logout").await;
+    assert_eq!(open_parts(site, &browser).await, [false, false, true]);
+    browser.enter_password("/manage/login", server::ADMIN, server::PASSWORD).await;
+    assert_eq!(open_parts(site, &first).await, [false; 3]);
+    assert_eq!(open_parts(site, &browser).await, [false, false, true]);
 }

@@ -189,9 +189,10 @@ async fn enter_administration(call: &Call, next: &str, credentials: Credentials)
         }
         Credentials::Passkey(passkey) => {
             let result = call.check_credentials(ADMIN_AUDIT_ACTION, AdminPasskeySignIn(passkey)).await?;
-            return Ok(result
-                .map(|admin| start_admin_session(call, &admin, next))
-                .map_err(|failure| explain(failure, true)));
+            return Ok(match result {
+                Ok(admin) => Ok(start_admin_session(call, &admin, next).await?),
+                Err(failure) => Err(explain(failure, true)),
+            });
         }
     };
     let admin = match call.run_as_action(ADMIN_AUDIT_ACTION, request).await {
@@ -206,7 +207,7 @@ async fn enter_administration(call: &Call, next: &str, credentials: Credentials)
     };
     let request = SecondFactor { administrator: admin.administrator.clone(), otp: None, transaction: None };
     match call.run_as_action(ADMIN_AUDIT_ACTION, request).await? {
-        SecondFactorResult::NotNeeded(_) => return Ok(Ok(start_admin_session(call, &admin, next))),
+        SecondFactorResult::NotNeeded(_) => return Ok(Ok(start_admin_session(call, &admin, next).await?)),
         SecondFactorResult::Unavailable => return Ok(Err(FormError::Outage)),
         SecondFactorResult::NoToken => return Ok(Err(FormError::NoAdminToken)),
         // No OTP was sent.
@@ -304,7 +305,11 @@ fn render(
 /// A sign-in form suggests that nobody is signed in, so it says if someone is.
 fn still_signed_in(call: &Call, viewer: Viewer<'_>) -> Html {
     let store = call.shared.node.store();
-    let Some(login) = call.browser_sessions().signed_in(&*store.view(), store.now()) else { return html! {} };
+    let logins = call.browser_sessions().signed_in(&*store.view(), store.now());
+    if logins.is_empty() {
+        return html! {};
+    }
+    let login = viewer.language.list(&logins);
     let (csrf, address) =
         (&call.sign_out_token().unwrap_or_default(), format!("{}logout", call.page_request.area.prefix()));
     let text = say!(

@@ -89,7 +89,7 @@ async fn go_on(call: &mut Call, flow: &Flow, progress: Progress) -> Result<Reply
         (Flow::Admin { next, password }, ..) => {
             let mut claims = password.as_ref().ok_or(NO_SESSION)?.claims.clone();
             claims.token = progress.admin_token.as_ref().map(ToString::to_string);
-            Ok(promote_proof(call, &claims, next))
+            promote_proof(call, &claims, next).await
         }
         (Flow::Oidc(request), ..) => proceed(call, request, progress).await,
         (_, None, Some(code)) if enroll::view::needs_no_input(&code) => {

@@ -48,7 +48,7 @@ pub(super) fn still_holds(cx: &mut Context<'_>, transaction: &str) -> Result<boo
     let is_same = cx.facts.keyring.verify_pin(&marker.request, current.expose()).unwrap_or(false);
     if !is_same {
         cx.record_failure_with(FailureReason::UnknownTransaction, transaction);
-        cx.note("the password has changed since the challenge");
+        cx.note("the password or the directory entry has changed since the challenge");
     }
     Ok(is_same)
 }

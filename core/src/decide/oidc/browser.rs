@@ -35,7 +35,7 @@ impl BrowserSessions {
 
     /// Returns who has completed a sign-in in this browser, for a page that might suggest that nobody has.
     #[must_use]
-    pub fn signed_in(&self, state: &dyn StateRead, now: UnixMillis) -> Option<String> {
+    pub fn signed_in(&self, state: &dyn StateRead, now: UnixMillis) -> Vec<String> {
         let user = self.user_sessions().find_map(|(_, id)| {
             let (session, _) = state.stored(&Key::Session(id))?.into_session()?;
             // A new sign-in that was abandoned leaves the earlier ones alive.
@@ -43,7 +43,7 @@ impl BrowserSessions {
                 || matches!(&session, UserSession::Oidc(oidc) if !oidc.earlier.is_empty());
             (is_complete && now < session.base().expires_at).then(|| session.base().login.to_string())
         });
-        user.or_else(|| self.admin_login())
+        user.into_iter().chain(self.admin_login()).collect()
     }
 
     /// Like [`Self::signed_in`], but an unfinished sign-in counts too.
