@@ -45,7 +45,7 @@ impl Blackhole {
     }
 }
 
-/// Adds unresponsive LDAP and SQL resolvers in the realm `away`.
+/// Adds unresponsive LDAP and SQL resolvers in the realms `away` and `far`.
 async fn set_resolvers(env: &Fixture, blackhole: &Blackhole) {
     let uri = format!("ldap://127.0.0.1:{}", blackhole.port());
     let directory = [
@@ -74,9 +74,13 @@ async fn set_resolvers(env: &Fixture, blackhole: &Blackhole) {
         ("Map", r#"{"userid": "id", "username": "login"}"#),
     ];
     env.post(0, "/system/setResolver", &database).await.unwrap();
-    let resolvers = "useridresolver.LDAPIdResolver.IdResolver.directory,\
-                     useridresolver.SQLIdResolver.IdResolver.database";
-    env.post(0, "/system/setRealm", &[("realm", "away"), ("resolvers", resolvers)]).await.unwrap();
+    // In a shared realm, the leader would list both in the background.
+    for (realm, resolver) in
+        [("away", "LDAPIdResolver.IdResolver.directory"), ("far", "SQLIdResolver.IdResolver.database")]
+    {
+        let resolver = format!("useridresolver.{resolver}");
+        env.post(0, "/system/setRealm", &[("realm", realm), ("resolvers", &resolver)]).await.unwrap();
+    }
     for (field, value) in [("Driver", "postgresql"), ("Server", "127.0.0.1"), ("Port", &blackhole.port())] {
         let key = format!("sqlresolver.{field}.database");
         env.post(0, "/system/setConfig", &[("key", &key), ("value", value)]).await.unwrap();
@@ -166,7 +170,7 @@ async fn logins_do_not_wait_for_unrelated_servers() {
         ("emil", "office", "1234123456"),
         ("finn", "office", "1234"),
         ("somebody", "away", "1234123456"),
-        ("else", "away", "1234123456"),
+        ("else", "far", "1234123456"),
     ] {
         let (client, refused) = (env.clients[0].clone(), Arc::clone(&refused));
         let form =
