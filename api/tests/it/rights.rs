@@ -474,10 +474,10 @@ async fn table_lists_exactly_the_served_routes() {
     let missing: Vec<&String> =
         openapi_paths.keys().filter(|path| !table_routes.contains_key(path.as_str())).collect();
     assert!(missing.is_empty(), "missing from table.txt: {missing:?}");
-    // `/manage/logout` is exempt, because it would end the session that later rows of the test table need. The table
-    // already ends with a logout.
+    // Signing out needs no right, and leads everyone to the sign-in form, which the table would take for a denial.
+    let sign_outs = ["/manage/logout", "/selfservice/logout"];
     let unlisted: Vec<&str> =
-        pages().filter(|path| *path != "/manage/logout" && !table_routes.contains_key(path)).collect();
+        pages().filter(|path| !sign_outs.contains(path) && !table_routes.contains_key(path)).collect();
     assert!(unlisted.is_empty(), "pages missing from table.txt: {unlisted:?}");
     for (path, methods) in table_routes.into_iter().filter(|(path, _)| !is_page(path)) {
         let operations =

@@ -239,8 +239,9 @@ fn an_export_for_one_user_leaves_out_their_namesakes() {
     let env = DevCluster::start(temp.path(), "site", 1);
     for (realm, users) in [("office", "ali:x:1:1::/:/\nAli:x:2:2::/:/\n"), ("lab", "ali:x:3:3::/:/\n")] {
         std::fs::write(env.path(realm), users).unwrap();
-        env.run_ok(&["resolver", "add-passwd", realm, &env.path(realm)]);
-        env.run_ok(&["realm", "set", realm, "--resolver", realm]);
+        let resolver = format!("{realm}-users");
+        env.run_ok(&["resolver", "add-passwd", &resolver, &env.path(realm)]);
+        env.run_ok(&["realm", "set", realm, "--resolver", &resolver]);
     }
     env.run_ok(&["realm", "alias", "lab", "--add", "research"]);
     for login in ["ali@office", "Ali@office", "ali@lab", "gone@lab"] {

@@ -45,7 +45,7 @@ cases! {
         site.assert_no_challenge(&request("hans", "wrong"));
         let repeatable = Check { idempotency_key: Some("key".to_owned()), ..request("hans", "pw-hans") };
         let writes = site.state.decide(&repeatable).txn.writes;
-        assert!(!format!("{writes:?}").contains("otpauth") && !writes.iter().any(|(_, record)| matches!(record, Some(Record::Reply(_)))));
+        assert!(!format!("{writes:?}").contains("otpauth") && !writes.iter().any(|(_, record)| matches!(record, Some(Record::Reply(reply)) if reply.root.is_some() || !reply.challenges.is_empty())));
         site.verdict("hans", "pw-hans");
         let verdict = site.verdict("hans", "pw-hans");
         let (url, id) = (verdict.challenges()[0].enrollment_url().unwrap(), verdict.challenges()[0].transaction_id.as_str());

@@ -7,7 +7,7 @@ import urllib.parse
 from dataclasses import dataclass
 
 from devices import WEB_ORIGIN
-from harness.cluster import Cluster
+from sites import Cli
 
 from .logins import Login, draw_logins
 from .network import TESSERA, reserved_port
@@ -48,7 +48,7 @@ def start_tessera(directory):
         yield tessera
 
 
-class Tessera(Cluster):
+class Tessera(Cli):
     def __call__(self, *arguments, check=True):
         done = self.attempt(*arguments, cwd=self.directory)
         if check and done.returncode:
