@@ -281,6 +281,28 @@ test("settings store an empty value that has a meaning, and keep the changes of 
   assert.deepEqual(errors, []);
 });
 
+test("a stale page brings back neither self-enrollment nor a role", async () => {
+  const isOn = async () => "self_enrollment" in (await cluster.call("/system/getPolicy"));
+  await cluster.call("/system/setSelfEnrollment", { enabled: "1" });
+  assert.equal(await isOn(), true);
+  await open("self-service");
+  await cluster.call("/system/setSelfEnrollment", { enabled: "0" });
+  await submit();
+  await admin.expectText(/changed since the form was loaded/i);
+  assert.equal(await control("enabled").isChecked(), false);
+  await submit();
+  await admin.expectText("Self-service saved");
+  assert.equal(await isOn(), false);
+
+  await cluster.call("/admins/add", { username: "eve", password: "eve's own password", role: "auditor" });
+  await open("administrators?ask=role&username=eve");
+  await cluster.call("/admins/roles/remove", { username: "eve" });
+  const before = await cluster.call("/system/getPolicy");
+  await submit();
+  await admin.expectText(/changed since the form was loaded/i);
+  assert.deepEqual(await cluster.call("/system/getPolicy"), before);
+});
+
 test("no form is saved, or says so, while its node is stopped", async () => {
   const forms = Object.values(FORMS);
   const [before, tabs] = [await Promise.all(forms.map(stored)), []];

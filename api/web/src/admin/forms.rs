@@ -80,9 +80,15 @@ impl Editor {
             request,
             content: SecretText::new(content),
             records,
+            covers_configuration: false,
             revision: (!is_new).then_some(self.revision),
             generated_secret: |_| None,
         }
+    }
+
+    /// Like [`Self::submission`], for a form that writes policies. It fails if anything has been configured since.
+    pub(crate) fn policy_submission<R: Request>(&self, request: R) -> Submission<R> {
+        Submission { covers_configuration: true, ..self.submission(request, Vec::new(), false) }
     }
 
     /// Keeps a refusal to show it with the form. Other failures are passed on, because their outcome is unknown.
@@ -172,6 +178,11 @@ impl Editor {
     pub(crate) fn not_saved(&self, table: &[Group<'_>], url: &str) -> Html {
         self.alert(self.language.say("Not saved", "Nicht gespeichert"), table, url)
     }
+}
+
+/// Returns the field that dates a handwritten form. Call this before reading the values that the form shows.
+pub(crate) fn revision_input(call: &Call) -> Html {
+    hidden_input(REVISION, &call.shared.node.configuration().revision.0.to_string())
 }
 
 /// Renders a page with its flash message. If that confirms saving `name`, it adds the main values of `stored`.

@@ -25,6 +25,8 @@ pub struct Submission<R: Request> {
     pub content: SecretText,
     /// The records that the form edits.
     pub records: Vec<Key>,
+    /// Whether any change to the configuration counts, for a form whose records may have been deleted since.
+    pub covers_configuration: bool,
     /// The configuration's revision when the form was opened. `None` if the request detects conflicts by itself.
     pub revision: Option<u64>,
     /// Finds the secret that the request has generated, if any.
@@ -58,20 +60,32 @@ impl<R: Request> Request for Submission<R> {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let receipts = Receipts::new(cx, &self.content, &self.records)?;
-        if let Some(repeated) = receipts.find(cx)? {
+        let last_change = self.last_change(cx);
+        if let Some(repeated) = receipts.find(cx, last_change)? {
             cx.audit.success = true;
             cx.note("repeated submission; nothing changed");
             return Ok(repeated);
         }
-        if self.revision.is_some_and(|opened| last_change(cx, &self.records) > opened) {
-            return Err(Refusal::Conflict("changed since the form was loaded".to_owned())
-                .about(REVISION)
-                .into());
+        if self.revision.is_some_and(|opened| last_change > opened) {
+            return Err(Refusal::Conflict(
+                "changed since the form was loaded; check the current values, and save again".to_owned(),
+            )
+            .about(REVISION)
+            .into());
         }
         let reply = self.request.decide(cx)?;
         let secret = (self.generated_secret)(&reply);
         receipts.store(cx, secret.as_ref())?;
         Ok(Submitted { reply: Some(reply), secret })
+    }
+}
+
+impl<R: Request> Submission<R> {
+    fn last_change(&self, cx: &mut Context<'_>) -> u64 {
+        if self.covers_configuration {
+            return cx.view.configuration().revision.0;
+        }
+        self.records.iter().filter_map(|key| cx.view.read(key)).map(|slot| slot.revision.0).max().unwrap_or(0)
     }
 }
 
@@ -96,14 +110,14 @@ impl<'a> Receipts<'a> {
     }
 
     /// Finds nothing once the records have changed again, because the first result would no longer be true.
-    fn find<T>(&self, cx: &mut Context<'_>) -> Result<Option<Submitted<T>>, Stop> {
+    fn find<T>(&self, cx: &mut Context<'_>, last_change: u64) -> Result<Option<Submitted<T>>, Stop> {
         let Some(slot) = cx.view.read(&self.key) else { return Ok(None) };
         let Record::Reply(stored) = &slot.record else { return Ok(None) };
         let receipt = stored.detail.as_deref().and_then(|text| serde_json::from_str::<Receipt>(text).ok());
         let Some(receipt) = receipt.filter(|receipt| {
             stored.expires_at > cx.facts.now
                 && receipt.existing == self.existing(cx)
-                && last_change(cx, self.records) <= slot.revision.0
+                && last_change <= slot.revision.0
         }) else {
             return Ok(None);
         };
@@ -133,8 +147,4 @@ impl<'a> Receipts<'a> {
     fn existing(&self, cx: &mut Context<'_>) -> Vec<bool> {
         self.records.iter().map(|key| cx.view.get(key).is_some()).collect()
     }
-}
-
-fn last_change(cx: &mut Context<'_>, records: &[Key]) -> u64 {
-    records.iter().filter_map(|key| cx.view.read(key)).map(|slot| slot.revision.0).max().unwrap_or(0)
 }

@@ -22,6 +22,7 @@ use super::role_form::RoleForm;
 use super::view::{AdminResolver, AdministratorsPage, Dialog, LocalAdmin};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::admin::forms::{Editor, revision_input};
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row::entry_name;
@@ -104,8 +105,10 @@ async fn change_role(call: &Call, action: &str, form: RoleForm) -> Result<Reply,
         "no-role"
     } else {
         let role = form.selection(language)?;
-        let entry = call.run_as_action("admins/roles/set", SetRole { holder: form.holder, role }).await?;
-        if let Some(page) = invite(call, (&entry.holder).into()).await? {
+        let submission = Editor::open(call).policy_submission(SetRole { holder: form.holder, role });
+        if let Some(entry) = call.run_as_action("admins/roles/set", submission).await?.reply
+            && let Some(page) = invite(call, (&entry.holder).into()).await?
+        {
             return Ok(page);
         }
         "role"
@@ -155,6 +158,7 @@ async fn render_page(
     username: &str,
     problem: Option<String>,
 ) -> Result<Reply, Failure> {
+    let revision = revision_input(call);
     let ctx = AdminContext::open(call, Section::Administrators).await?;
     // Any administrator may change their own password.
     let show_lists = dialog != Dialog::ChangeOwnPassword || ctx.has_right("system/read");
@@ -187,6 +191,7 @@ async fn render_page(
         may_list: show_lists,
         may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,
+        revision: &revision,
     };
     Ok(ctx.page_with_flash(call, Tab::Administrators.name(ctx.language), &page.render(ctx.language)))
 }

@@ -112,7 +112,7 @@ impl AdministratorsPage<'_> {
         let content = html! {
             h2 { (title) }
             (alert(self.problem))
-            (fields)
+            (self.revision) (fields)
             (self.form.role_fields(language))
             div.buttons {
                 button.button.main name="action" value=(action) { (language.say("Save", "Speichern")) }

@@ -77,6 +77,7 @@ pub(crate) struct AdministratorsPage<'a> {
     pub(crate) may_list: bool,
     pub(crate) may_write: bool,
     pub(crate) csrf: &'a str,
+    pub(crate) revision: &'a Html,
 }
 
 impl AdministratorsPage<'_> {

@@ -4,10 +4,12 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::self_enrollment::{GetSelfEnrollment, SetSelfEnrollment};
+use tessera_core::decide::system::submission::REVISION;
 
 use super::view::SelfServicePage;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::admin::forms::{Editor, revision_input};
 use crate::admin::resolvers::handler::extract_refusal;
 use crate::components::form::problem_text;
 use crate::layout::Section;
@@ -15,22 +17,26 @@ use crate::layout::Section;
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::SelfService).await?;
     let title = Section::SelfService.name(ctx.language);
-    let mut rejected = None;
+    let (mut form, mut problem) = (None, None);
     if call.params.has("action") {
         let request = SetSelfEnrollment {
             enabled: call.params.is_set("enabled"),
             portal: call.params.is_set("portal"),
             url: call.params.get_owned("url"),
         };
-        match call.run_as_action("system/setSelfEnrollment", request.clone()).await {
-            Ok(()) => {
-                return Ok(Flash::new("save", title).redirect_to(&call, Section::SelfService.url()));
+        let submission = Editor::open(&call).policy_submission(request.clone());
+        match call.run_as_action("system/setSelfEnrollment", submission).await {
+            Ok(_) => return Ok(Flash::new("save", title).redirect_to(&call, Section::SelfService.url())),
+            Err(failure) => {
+                let refusal = extract_refusal(failure)?;
+                // A stale form shows the current values instead.
+                form = Some(request).filter(|_| refusal.parameter() != Some(REVISION));
+                problem = Some(problem_text(&refusal));
             }
-            Err(failure) => rejected = Some((request, problem_text(&extract_refusal(failure)?))),
         }
     }
+    let revision = revision_input(&call);
     let status = call.run_as_action("system/getSelfEnrollment", GetSelfEnrollment).await?;
-    let (form, problem) = rejected.unzip();
     let page = SelfServicePage {
         form: form.unwrap_or_else(|| SetSelfEnrollment {
             enabled: status.is_enabled,
@@ -39,6 +45,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         }),
         status,
         problem,
+        revision,
         may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,
     };

@@ -15,6 +15,7 @@ pub(super) struct SelfServicePage<'a> {
     pub(super) status: SelfEnrollment,
     pub(super) form: SetSelfEnrollment,
     pub(super) problem: Option<String>,
+    pub(super) revision: Html,
     pub(super) may_write: bool,
     pub(super) csrf: &'a str,
 }
@@ -122,6 +123,7 @@ impl SelfServicePage<'_> {
                 aria-describedby="url-help" data-suggest-origin;
         };
         let content = html! {
+            (self.revision)
             (field("url", language.say("Public URL", "Öffentliche URL"), help, url_problem, &input))
             label.tick.label {
                 input.toggle type="checkbox" name="portal" value="true" checked[self.form.portal || self.status.has_portal] disabled[self.status.has_portal];
