@@ -300,6 +300,7 @@ test("a stale page brings back neither self-enrollment nor a role", async () => 
   const before = await cluster.call("/system/getPolicy");
   await submit();
   await admin.expectText(/changed since the form was loaded/i);
+  assert.equal(await saveButton().count(), 0, "the dialog still offers the old role");
   assert.deepEqual(await cluster.call("/system/getPolicy"), before);
 });
 

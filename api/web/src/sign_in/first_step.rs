@@ -98,7 +98,8 @@ fn signed_out_notice(call: &Call) -> Option<FormError> {
     if call.params.has("unsaved") {
         return Some(FormError::SignedOutOnSubmit);
     }
-    (call.page_request.was_signed_in && call.params.has("next")).then_some(FormError::SignedOut)
+    (call.page_request.was_signed_in && call.params.has("next") && call.browser_sessions().admin.is_none())
+        .then_some(FormError::SignedOut)
 }
 
 /// Tells a user who was redirected here from a page of the portal what has ended.

@@ -11,6 +11,7 @@ use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use tessera_core::decide::admins::roles::{HolderParams, ListRoles, RemoveRole, SetRole};
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
+use tessera_core::decide::system::submission::REVISION;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
 use tessera_core::decision::Refusal;
@@ -44,7 +45,11 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
     match run_action(&mut call, &action, &username).await {
         Ok(reply) => Ok(reply),
         Err(failure) => {
-            render_page(&call, Dialog::parse(&action), &username, Some(form_problem(failure)?)).await
+            // A stale dialog closes, because it would pass off its old role as the current one.
+            let is_stale =
+                matches!(&failure, Failure::Refused { refusal, .. } if refusal.parameter() == Some(REVISION));
+            let dialog = if is_stale { Dialog::Closed } else { Dialog::parse(&action) };
+            render_page(&call, dialog, &username, Some(form_problem(failure)?)).await
         }
     }
 }
