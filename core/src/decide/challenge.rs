@@ -113,7 +113,7 @@ fn matches_transaction(settings: &Settings, id: &TransactionId, requested: &str)
     id.as_str().strip_prefix(root.as_str()).is_some_and(|rest| rest.starts_with('.'))
 }
 
-/// Ends the logins that a token's former PIN has started. A login or a key rotation only stores the same PIN anew.
+/// Ends the logins that a token's former PIN has started. A login or a key rotation only stores the same PIN again.
 pub(crate) fn end_with_changed_pins(cx: &mut Context<'_>) {
     if cx.login.client().is_some() || cx.facts.caller.is_internal() {
         return;
