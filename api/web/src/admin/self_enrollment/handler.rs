@@ -30,7 +30,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             Err(failure) => {
                 let refusal = extract_refusal(failure)?;
                 // A stale form shows the current values instead.
-                form = Some(request).filter(|_| refusal.parameter() != Some(REVISION));
+                form = (refusal.parameter() != Some(REVISION)).then_some(request);
                 problem = Some(problem_text(&refusal));
             }
         }
