@@ -24,7 +24,6 @@ pub mod endpoint_doc;
 pub mod error;
 mod handshake_gate;
 mod https_certificate;
-pub mod language;
 pub mod metrics;
 mod oidc;
 pub mod page_request;

@@ -9,9 +9,9 @@ use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
+use tessera_texts::Language;
 
 use crate::auth::cookie;
-use crate::language::Language;
 use crate::oidc::has_foreign_origin;
 use crate::path_prefixes::{OIDC_PREFIX, SETUP_PREFIX};
 use crate::reply::{Reply, see_other};

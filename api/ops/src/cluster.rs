@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_core::decide::cluster::key_rotation::SwitchKey;
 use tessera_core::decide::cluster::node_registry::{AuditClusterCommand, RetireNode, nodes};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::KeyId;
 use tessera_core::text::localized;
 use tessera_node::KeyStatus;
+use tessera_texts::Language;
 
 /// Reads the required `node` parameter.
 pub fn node_param(call: &Call) -> Result<u64, Failure> {

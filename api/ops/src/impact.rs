@@ -6,13 +6,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_core::context::Request;
 use tessera_core::decide::config::{ChangeOptions, ChangeReport, RollbackConfig};
 use tessera_core::decide::impact::{Draft, DraftChange, Effect, EvaluateImpact, Impact, Omission, Service};
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
 use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
+use tessera_texts::Language;
 
 const AUDIT_ACTION: &str = "config/preview";
 const WEEK_MS: u64 = 7 * 24 * 3_600_000;
@@ -45,7 +45,7 @@ pub async fn check_factors<R: Request>(
     let impact = Box::pin(unless_refused(call, request)).await?.unwrap_or_default();
     match impact.affected.iter().find(|((effect, _), _)| effect.waives_factor()) {
         Some(((effect, service), people)) => {
-            let problem = wording::group(Language::English, *effect, service, people.len());
+            let problem = wording::group(Language::En, *effect, service, people.len());
             let problem =
                 format!("{}; use --enforce to apply the change anyway", problem.trim_end_matches(['.', ':']));
             Err(Refusal::Conflict(problem).into())
@@ -124,7 +124,7 @@ struct ImpactGroup {
 impl ImpactReply {
     #[must_use]
     pub fn new(impact: &Impact) -> Self {
-        let language = Language::English;
+        let language = Language::En;
         let groups = impact.affected.iter().map(|((effect, service), people)| {
             let (application, radius_client) = match service {
                 Service::Application(name) => (Some(name.to_string()), None),

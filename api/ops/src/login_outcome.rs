@@ -2,13 +2,12 @@
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::login::dry_run::{Acceptance, Outcome, Rejection};
 use tessera_core::record::{FirstFactor, TokenType};
 use tessera_core::user::ApplicationName;
+use tessera_texts::{Language, msg, say};
 
 use crate::audit::labels::reason_label;
 
@@ -18,31 +17,23 @@ pub fn describe(outcome: &Outcome, language: Language) -> String {
     match outcome {
         Outcome::Accepted(acceptance) => {
             let (what, why) = (credentials(acceptance, language), circumstance(acceptance, language));
-            say!(language, "Can log in {what}{why}", "Anmeldung {what}{why}")
+            say!(language, login_can_log_in_what, what, why)
         }
         Outcome::Rejected(rejection) => {
-            say!(language, "Rejected: {0}", "Abgelehnt: {0}", rejection_text(rejection, language))
+            say!(language, login_rejected_rejection, rejection = rejection_text(rejection, language))
         }
-        Outcome::Forwarded => language
-            .say("Another server checks the factors", "Ein anderer Server prüft die Faktoren")
-            .to_owned(),
+        Outcome::Forwarded => language.say(msg::login_another_server_checks_factors).to_owned(),
         Outcome::Unknown(FailureReason::ClientNotAuthorized) => {
-            language.say("Depends on the client's address", "Hängt von der Adresse des Clients ab").to_owned()
+            language.say(msg::login_depends_on_clients_address).to_owned()
         }
-        Outcome::Unknown(FailureReason::RadiusPushRequired) => say!(
-            language,
-            "Rejected if the gateway sends no password: that needs a push token and {0}",
-            "Abgelehnt, wenn das Gateway kein Passwort sendet: Dafür sind ein Push-Token und {0} nötig",
-            "push_confirmation=plain"
-        ),
-        Outcome::Unknown(FailureReason::RadiusPapRequired) => language
-            .say(
-                "Rejected if the gateway sends no password, and otherwise forwarded",
-                "Abgelehnt, wenn das Gateway kein Passwort sendet, sonst weitergeleitet",
-            )
-            .to_owned(),
+        Outcome::Unknown(FailureReason::RadiusPushRequired) => {
+            say!(language, login_rejected_if_gateway_sends, value = "push_confirmation=plain")
+        }
+        Outcome::Unknown(FailureReason::RadiusPapRequired) => {
+            language.say(msg::login_rejected_if_gateway_sends_no).to_owned()
+        }
         Outcome::Unknown(cause) => {
-            say!(language, "Unknown: {0}", "Unbekannt: {0}", reason_label(language, *cause))
+            say!(language, login_unknown_cause, cause = reason_label(language, *cause))
         }
     }
 }
@@ -56,38 +47,29 @@ pub fn rejection_text(rejection: &Rejection, language: Language) -> String {
 }
 
 const fn credentials(acceptance: &Acceptance, language: Language) -> &'static str {
-    let (english, german) = match (acceptance.first_factor, acceptance.factors) {
-        (_, 0) => ("without any check", "ohne jede Prüfung"),
-        (None, 2) => {
-            ("with a passkey, but not with the password", "mit Passkey, aber nicht mit dem Passwort")
-        }
-        (None, _) => ("with the token alone", "nur mit dem Token"),
-        (Some(FirstFactor::Password), 1) => {
-            ("without a second factor, by password", "ohne zweiten Faktor, mit Passwort")
-        }
-        (Some(FirstFactor::Pin), 1) => ("without a second factor, by PIN", "ohne zweiten Faktor, mit PIN"),
-        (Some(FirstFactor::Application), 1) => ("without a second factor", "ohne zweiten Faktor"),
-        (Some(FirstFactor::Password), _) => {
-            ("with password and second factor", "mit Passwort und zweitem Faktor")
-        }
-        (Some(FirstFactor::Pin), _) => ("with PIN and second factor", "mit PIN und zweitem Faktor"),
-        (Some(FirstFactor::Application), _) => (
-            "with a second factor; the application checks the first",
-            "mit zweitem Faktor; den ersten prüft die Anwendung",
-        ),
+    let text = match (acceptance.first_factor, acceptance.factors) {
+        (_, 0) => msg::login_without_any_check,
+        (None, 2) => msg::login_with_passkey_but_not,
+        (None, _) => msg::login_with_token_alone,
+        (Some(FirstFactor::Password), 1) => msg::login_without_second_factor_by,
+        (Some(FirstFactor::Pin), 1) => msg::login_without_second_factor_by_pin,
+        (Some(FirstFactor::Application), 1) => msg::login_without_second_factor,
+        (Some(FirstFactor::Password), _) => msg::login_with_password_and_second,
+        (Some(FirstFactor::Pin), _) => msg::login_with_pin_and_second,
+        (Some(FirstFactor::Application), _) => msg::login_with_second_factor_application,
     };
-    language.say(english, german)
+    language.say(text)
 }
 
 fn circumstance(acceptance: &Acceptance, language: Language) -> &'static str {
     match acceptance.rule {
         Some(TokenlessRule::Assignment | TokenlessRule::AssignmentByCode) => {
-            language.say(" (any unassigned token)", " (beliebiges freies Token)")
+            language.say(msg::login_any_unassigned_token)
         }
-        Some(TokenlessRule::Enrollment) => language.say(" (enrolls a token)", " (richtet ein Token ein)"),
-        Some(TokenlessRule::GracePeriod) => language.say(" (grace period)", " (Übergangsfrist)"),
+        Some(TokenlessRule::Enrollment) => language.say(msg::login_enrolls_token),
+        Some(TokenlessRule::GracePeriod) => language.say(msg::login_grace_period),
         _ if acceptance.factors == 2 && acceptance.methods == [TokenType::Pw] => {
-            language.say(" (temporary password)", " (vorläufiges Passwort)")
+            language.say(msg::login_temporary_password)
         }
         _ => "",
     }
@@ -128,7 +110,7 @@ impl ExpectedLogin {
             first_factor: acceptance.and_then(|found| found.first_factor).map(FirstFactor::name),
             methods: acceptance.iter().flat_map(|found| &found.methods).map(|method| method.name()).collect(),
             factors: acceptance.map(|found| found.factors),
-            message: describe(outcome, Language::English),
+            message: describe(outcome, Language::En),
         }
     }
 }

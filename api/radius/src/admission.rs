@@ -8,7 +8,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tessera_api_http::language::Language;
 use tessera_api_http::metrics::EndpointMetrics;
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::reply::Unserved;
@@ -22,6 +21,7 @@ use tessera_core::configuration::radius_client::{RadiusClientEntry, clients_for_
 use tessera_core::decide::system::doctor::FaultKind;
 use tessera_core::user::{RadiusClientName, RealmName};
 use tessera_node::Cause;
+use tessera_texts::Language;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 use zeroize::Zeroizing;
@@ -233,7 +233,7 @@ impl Server {
         if (depends_on_configuration(reason) || reason == DropReason::UnreadableSecret)
             && let Some(subject) = self.fault_subject(peer)
         {
-            node.faults().record(FaultKind::RadiusClient, &subject, reason.message(Language::English));
+            node.faults().record(FaultKind::RadiusClient, &subject, reason.message(Language::En));
         }
     }
 

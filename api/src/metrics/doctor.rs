@@ -69,13 +69,15 @@ pub(crate) fn write(text: &mut String, call: &Call, has_api_key: bool) {
         true => checks.stored.read(STORED_INTERVAL, async move { other.stored_findings().await }),
         false => Some(Vec::new()),
     };
-    let mut counts = BTreeMap::<_, (u32, &str)>::new();
+    let mut counts = BTreeMap::<_, (u32, String)>::new();
     if health.is_none() || stored.is_none() {
-        counts.insert(("unchecked", Severity::Warning), (1, GENERAL_FIX));
+        counts.insert(("unchecked", Severity::Warning), (1, GENERAL_FIX.to_owned()));
     }
     // The other fixes can name administrators.
-    let health = health.iter().flatten().map(|finding| (finding, finding.fix.english.as_str()));
-    for (finding, fix) in health.chain(stored.iter().flatten().map(|finding| (finding, GENERAL_FIX))) {
+    let health = health.iter().flatten().map(|finding| (finding, finding.fix.to_string()));
+    for (finding, fix) in
+        health.chain(stored.iter().flatten().map(|finding| (finding, GENERAL_FIX.to_owned())))
+    {
         counts.entry((finding.code, finding.severity)).or_insert((0, fix)).0 += 1;
     }
     let help = "Findings of tessera doctor that need no directory, with their fix. The code is unchecked until the checks have run.";

@@ -18,7 +18,9 @@ const CORE_ALLOWED_DEPENDENCIES: &str = "\
     multiversion_no_op pbkdf2 percent-encoding polyval proc-macro2 quick-xml quote rand_core regex
     regex-automata regex-syntax ring ryu scopeguard serde serde_core serde_derive serde_json sha1 sha2 simdutf8
     smol_str strsim subtle syn thiserror thiserror-impl tinyvec typenum unicode-ident unicode-normalization
-    universal-hash untrusted unty zeroize zeroize_derive zmij";
+    universal-hash untrusted unty zeroize zeroize_derive zmij
+    tessera-texts displaydoc fluent-bundle fluent-langneg fluent-syntax intl-memoizer intl_pluralrules rustc-hash self_cell
+    smallvec tinystr type-map unic-langid unic-langid-impl";
 
 fn cargo(arguments: &[&str]) -> String {
     let output = Command::new(env!("CARGO"))
@@ -118,6 +120,18 @@ fn every_crate_has_at_most_one_integration_test_binary() {
             targets.filter(|target| target["kind"][0] == "test").map(|target| &target["name"]).collect();
         assert!(tests.is_empty() || tests == ["it"], "{name} has the test binaries {tests:?}");
     }
+}
+
+/// The compiler finds a message that is missing, but not one that is left over.
+#[test]
+fn every_message_is_used() {
+    let files: Vec<String> = packages().values().flat_map(sources).map(|(_, text)| text).collect();
+    let is_separator = |letter: char| !letter.is_ascii_alphanumeric() && letter != '_';
+    let words: BTreeSet<&str> = files.iter().flat_map(|text| text.split(is_separator)).collect();
+    let lines = include_str!("../../../core/texts/locales/en.ftl").lines();
+    let ids = lines.filter_map(|line| Some(line.split_once(" =")?.0)).filter(|id| !id.contains(is_separator));
+    let (used, unused): (Vec<&str>, Vec<&str>) = ids.partition(|id| words.contains(id));
+    assert!(used.len() > 3000 && unused.is_empty(), "{unused:?}");
 }
 
 /// Consider splitting a file at 500 lines. The hard limit is 1000.

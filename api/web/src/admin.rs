@@ -15,7 +15,6 @@ pub(crate) mod context;
 pub(crate) mod dashboard;
 pub mod doctor;
 pub(crate) mod enroll;
-mod field_translations;
 mod flash;
 mod forms;
 mod health_cache;

@@ -1,11 +1,21 @@
 //! The choice of language, which all parts of the UI share.
 
 use http::header::{HeaderValue, SET_COOKIE};
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::page_request::LANGUAGE_COOKIE;
 use tessera_api_http::reply::{Reply, see_other};
+use tessera_texts::Language;
+
+/// Renders a button for each language but the `current` one.
+pub(crate) fn other_languages(current: Language, class: &str) -> Html {
+    html! {
+        @for other in Language::ALL.into_iter().filter(|other| *other != current) {
+            button.(class) name="language" value=(other.code()) lang=(other.code()) { (other.name()) }
+        }
+    }
+}
 
 /// `POST …/language`: stores the language in a cookie and redirects back.
 pub(crate) async fn set_language(call: Call) -> Result<Reply, Failure> {

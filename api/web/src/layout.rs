@@ -1,14 +1,14 @@
 //! Page layouts: the full admin UI, and a minimal one for sign-in and errors.
 
 use maud::{DOCTYPE, Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Language, msg, say};
 
 use crate::assets::{SCRIPTS, STYLES};
 use crate::brand::Brand;
 use crate::components::status::StatusStyle;
 use crate::components::timestamp::zone_note;
 use crate::components::{Form, Icon, Tone, hidden_input};
+use crate::language::other_languages;
 
 /// A section in the admin UI's navigation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -81,21 +81,21 @@ impl Section {
 
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
-            Self::Dashboard => language.say("Dashboard", "Übersicht"),
-            Self::Applications => language.say("Applications", "Anwendungen"),
-            Self::Tokens => language.say("Tokens", "Token"),
-            Self::Users => language.say("Users", "Benutzer"),
-            Self::Policies => language.say("Policies", "Richtlinien"),
-            Self::Audit => language.say("Audit log", "Audit-Log"),
-            Self::Reports => language.say("Reports", "Berichte"),
-            Self::Resolvers => language.say("Resolvers", "Resolver"),
-            Self::Protection => language.say("Protection", "Schutz"),
-            Self::SelfService => language.say("Self-service", "Self-Service"),
-            Self::Messages => language.say("Messages", "Nachrichten"),
-            Self::Sinks => language.say("Event sinks", "Ereignisziele"),
-            Self::Administrators => language.say("Administrators", "Administratoren"),
-            Self::Settings => language.say("Settings", "Einstellungen"),
-            Self::Cluster => language.say("Cluster", "Cluster"),
+            Self::Dashboard => language.say(msg::layout_dashboard),
+            Self::Applications => language.say(msg::common_applications),
+            Self::Tokens => language.say(msg::common_tokens),
+            Self::Users => language.say(msg::common_users),
+            Self::Policies => language.say(msg::common_policies),
+            Self::Audit => language.say(msg::common_audit_log),
+            Self::Reports => language.say(msg::common_reports),
+            Self::Resolvers => language.say(msg::common_resolvers),
+            Self::Protection => language.say(msg::layout_protection),
+            Self::SelfService => language.say(msg::common_self_service),
+            Self::Messages => language.say(msg::common_messages),
+            Self::Sinks => language.say(msg::layout_event_sinks),
+            Self::Administrators => language.say(msg::common_administrators),
+            Self::Settings => language.say(msg::common_settings),
+            Self::Cluster => language.say(msg::common_cluster),
         }
     }
 }
@@ -113,21 +113,17 @@ impl Health {
     fn render(self, language: Language) -> Html {
         let Self { nodes, failure_tolerance: tolerates, has_warnings, .. } = self;
         let text = match (nodes, tolerates) {
-            (1, Some(_)) => language.say("1 node", "1 Knoten").to_owned(),
+            (1, Some(_)) => language.say(msg::layout_1_node).to_owned(),
             (_, Some(0)) => {
-                say!(language, "{nodes} nodes, no fault tolerance", "{nodes} Knoten, keine Redundanz")
+                say!(language, layout_nodes_nodes_no_fault, nodes)
             }
             (_, Some(1)) => {
-                say!(language, "{nodes} nodes, tolerates 1 failure", "{nodes} Knoten, verkraftet 1 Ausfall")
+                say!(language, layout_nodes_nodes_tolerates_1, nodes)
             }
             (_, Some(tolerated)) => {
-                say!(
-                    language,
-                    "{nodes} nodes, tolerates {tolerated} failures",
-                    "{nodes} Knoten, verkraftet {tolerated} Ausfälle"
-                )
+                say!(language, layout_nodes_nodes_tolerates_tolerated, nodes, tolerated)
             }
-            (_, None) => language.say("No quorum", "Kein Quorum").to_owned(),
+            (_, None) => language.say(msg::layout_no_quorum).to_owned(),
         };
         let style = match tolerates {
             None => StatusStyle::Error,
@@ -200,30 +196,18 @@ pub(crate) fn document(
 fn script_texts(language: Language) -> Html {
     html! {
         template #page-end
-            data-offline=(language.say(
-                "The server cannot be reached. Check your connection and try again.",
-                "Der Server ist nicht erreichbar. Prüfen Sie Ihre Verbindung und versuchen Sie es erneut.",
-            ))
-            data-unanswered=(language.say(
-                "No answer arrived, so the result is unknown. Check your connection and try again.",
-                "Es kam keine Antwort, daher ist das Ergebnis unbekannt. Prüfen Sie Ihre Verbindung und versuchen Sie es erneut.",
-            ))
-            data-stale=(language.say(
-                "This page has not been updated since TIME and may be wrong. Reload it.",
-                "Diese Seite wurde seit TIME nicht aktualisiert und stimmt möglicherweise nicht mehr. Laden Sie sie neu.",
-            ))
-            data-covered=(language.say("Hidden so that no one else can read it.", "Ausgeblendet, damit niemand mitliest."))
-            data-show=(language.say("Show again", "Wieder anzeigen"))
-            data-forgotten=(language.say(
-                "This was removed for security. If you still need it, continue and create it again.",
-                "Das wurde zur Sicherheit entfernt. Falls Sie es noch brauchen, fahren Sie fort und erzeugen Sie es neu.",
-            ))
-            data-continue=(language.say("Continue", "Weiter")) {}
+            data-offline=(language.say(msg::layout_server_cannot_reached_check))
+            data-unanswered=(language.say(msg::layout_no_answer_arrived_so))
+            data-stale=(language.say(msg::layout_page_not_been_updated))
+            data-covered=(language.say(msg::layout_hidden_so_no_one))
+            data-show=(language.say(msg::layout_show_again))
+            data-forgotten=(language.say(msg::layout_removed_for_security_if))
+            data-continue=(language.say(msg::common_continue)) {}
     }
 }
 
 fn skip_link(language: Language) -> Html {
-    html! { a.skip href="#main" { (language.say("Skip to content", "Zum Inhalt")) } }
+    html! { a.skip href="#main" { (language.say(msg::layout_skip_content)) } }
 }
 
 impl AdminLayout<'_> {
@@ -250,32 +234,26 @@ impl AdminLayout<'_> {
     fn shortcuts(&self) -> Html {
         let language = self.language;
         let global_keys = [
-            ("/", language.say("search", "suchen")),
-            ("?", language.say("show shortcuts", "Tastenkürzel anzeigen")),
-            ("Esc", language.say("close", "schließen")),
+            ("/", language.say(msg::layout_search)),
+            ("?", language.say(msg::layout_show_shortcuts)),
+            ("Esc", language.say(msg::layout_close)),
         ];
         let list_keys = [
-            ("↑ ↓", language.say("move", "bewegen")),
-            (
-                "x",
-                language.say(
-                    "select; hold Shift to select a range",
-                    "auswählen; Bereich mit gedrückter Umschalttaste",
-                ),
-            ),
-            ("↵", language.say("open", "öffnen")),
+            ("↑ ↓", language.say(msg::layout_move)),
+            ("x", language.say(msg::layout_select_hold_shift_select)),
+            ("↵", language.say(msg::layout_open)),
         ];
         let line = |(key, action): (&str, &str)| html! { dt { kbd { (key) } } dd { (action) } };
         html! {
-            section.card.shortcuts #shortcuts popover aria-label=(language.say("Keyboard shortcuts", "Tastenkürzel")) {
-                h2 { (language.say("Keyboard shortcuts", "Tastenkürzel")) }
+            section.card.shortcuts #shortcuts popover aria-label=(language.say(msg::layout_keyboard_shortcuts)) {
+                h2 { (language.say(msg::layout_keyboard_shortcuts)) }
                 dl.facts {
                     @for key in global_keys { (line(key)) }
                     @for section in self.visible_sections { dt { kbd { "g" } " " kbd { (section.entry().key) } } dd { (section.name(language)) } }
                 }
-                h3 { (language.say("In lists", "In Listen")) }
+                h3 { (language.say(msg::layout_in_lists)) }
                 dl.facts { @for key in list_keys { (line(key)) } }
-                label.tick { input type="checkbox" checked; (language.say("Enable keyboard shortcuts", "Tastenkürzel verwenden")) }
+                label.tick { input type="checkbox" checked; (language.say(msg::layout_enable_keyboard_shortcuts)) }
             }
         }
     }
@@ -312,12 +290,12 @@ impl AdminLayout<'_> {
             header.side {
                 a.brand href="/manage/" { (self.brand.logo()) "Tessera" }
                 button.button.round.menu-button type="button" popovertarget="menu"
-                    aria-label=(language.say("Menu", "Menü")) { (Icon::Menu) }
+                    aria-label=(language.say(msg::layout_menu)) { (Icon::Menu) }
                 div.menu #menu popover {
-                    nav aria-label=(language.say("Main", "Hauptmenü")) {
+                    nav aria-label=(language.say(msg::layout_main)) {
                         div { (links(&Section::PRIMARY)) }
-                        (group(language.say("Configuration", "Konfiguration"), &Section::CONFIGURATION))
-                        (group(language.say("Advanced", "Erweitert"), &Section::ADVANCED))
+                        (group(language.say(msg::common_configuration), &Section::CONFIGURATION))
+                        (group(language.say(msg::common_advanced), &Section::ADVANCED))
                     }
                     (self.footer())
                 }
@@ -327,22 +305,20 @@ impl AdminLayout<'_> {
 
     fn footer(&self) -> Html {
         let language = self.language;
-        let other = if language == Language::English { Language::German } else { Language::English };
         html! {
             div.foot {
                 (findings_link(language, self.serious_findings))
                 @if let Some(health) = self.health { a href="/manage/cluster" { (health.render(language)) } }
                 (zone_note(language, self.zone))
                 @if self.offers_password_change {
-                    a href={ (Section::Administrators.url()) "?ask=own" } { (language.say("Change password", "Passwort ändern")) }
+                    a href={ (Section::Administrators.url()) "?ask=own" } { (language.say(msg::layout_change_password)) }
                 }
                 form method="post" action="/manage/logout" {
                     (hidden_input("csrf_token", self.csrf))
                     span.soft { (self.administrator) " · " }
-                    button.plain { (language.say("sign out", "abmelden")) }
+                    button.plain { (language.say(msg::layout_sign_out)) }
                 }
-                (Form { action: "/manage/language", csrf: self.csrf }
-                    .wrap("", &html! { button.plain name="language" value=(other.code()) lang=(other.code()) { (other.name()) } }))
+                (Form { action: "/manage/language", csrf: self.csrf }.wrap("", &other_languages(language, "plain")))
             }
         }
     }
@@ -369,9 +345,6 @@ impl MinimalLayout<'_> {
 
 /// Renders a link to the doctor page if there are serious findings.
 fn findings_link(language: Language, serious_count: usize) -> Html {
-    let text = match serious_count {
-        1 => say!(language, "1 serious finding", "1 ernster Befund"),
-        _ => say!(language, "{serious_count} serious findings", "{serious_count} ernste Befunde"),
-    };
+    let text = say!(language, layout_count_serious_findings, count = serious_count);
     html! { @if serious_count > 0 { a href="/manage/doctor" { (StatusStyle::Error.badge(&text)) } } }
 }

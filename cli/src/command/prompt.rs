@@ -37,13 +37,13 @@ pub(super) fn value_or_prompt(
 
 /// Prompts for a resolver or provider field, after printing its help. Fails without a terminal.
 pub(super) fn prompt_field(field: &Field, flag: &str, suggestion: &str) -> anyhow::Result<String> {
-    if is_interactive() && !field.help.is_empty() {
-        output::note(field.help);
+    if is_interactive() && !field.help.english().is_empty() {
+        output::note(field.help.english());
     }
     let question = if let FieldType::Choice(values) = field.value_type {
-        format!("{} ({})", field.label, values.join(", "))
+        format!("{} ({})", field.label.english(), values.join(", "))
     } else {
-        field.label.to_owned()
+        field.label.english().to_owned()
     };
     value_or_prompt(None, flag, &question, suggestion)
 }
@@ -55,7 +55,7 @@ pub(super) const EMPTY_FIELD_ANSWER: &str = "-";
 pub(super) fn secret_field(field: &Field, file: Option<&str>, suffix: &str) -> anyhow::Result<Secret> {
     match file {
         Some(path) => read_secret(path),
-        None if is_interactive() => prompt_secret(&format!("{}{suffix}", field.label)),
+        None if is_interactive() => prompt_secret(&format!("{}{suffix}", field.label.english())),
         None => Err(UsageError("the account requires a password; pass --secret-file".to_owned()).into()),
     }
 }

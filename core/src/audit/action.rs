@@ -2,11 +2,10 @@
 
 mod table;
 
+use tessera_texts::Label;
+
 use super::event_type::EventType;
 use super::search::{Column, Filter, Pattern};
-
-/// English and German text.
-pub type Label = [&'static str; 2];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActionClass {

@@ -1,8 +1,7 @@
 //! The configuration fields of each kind of resolver and provider.
 //!
 //! The tables in [`resolver`] and [`provider`] are the single source of keys, types and defaults for validation, the
-//! connectors, the admin forms and the CLI's prompts. Keys are LinOTP's. Labels and help are in English; the admin UI
-//! translates them by key.
+//! connectors, the admin forms and the CLI's prompts. Keys are LinOTP's.
 
 pub mod ignored_settings;
 pub mod number_format;
@@ -15,6 +14,7 @@ pub mod secret_masking;
 pub mod transport;
 
 use serde_json::Value;
+use tessera_texts::Label;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FieldType {
@@ -69,15 +69,15 @@ pub struct Field {
     pub is_advanced: bool,
     /// Whether changing the field could leak the provider's secrets, as with the server address, proxy or TLS settings.
     pub is_destination: bool,
-    pub label: &'static str,
+    pub label: Label,
     /// An explanation or example; may be empty.
-    pub help: &'static str,
+    pub help: Label,
     /// Further Markdown text for the manual's reference pages; may be empty. Forms do not show it.
     pub details: &'static str,
 }
 
 impl Field {
-    const fn new(key: &'static str, value_type: FieldType, label: &'static str) -> Self {
+    const fn new(key: &'static str, value_type: FieldType, label: Label) -> Self {
         Self {
             key,
             value_type,
@@ -86,7 +86,7 @@ impl Field {
             is_advanced: false,
             is_destination: false,
             label,
-            help: "",
+            help: Label::EMPTY,
             details: "",
         }
     }
@@ -117,7 +117,7 @@ impl Field {
         Self { is_advanced: true, ..self }
     }
 
-    const fn help(self, help: &'static str) -> Self {
+    const fn help(self, help: Label) -> Self {
         Self { help, ..self }
     }
 

@@ -2,6 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use tessera_texts::Language;
+
 use super::leavers::parse_period;
 use super::notifications::is_event_list;
 use super::parse_switch;
@@ -19,7 +21,8 @@ pub(super) const EVENTS: ValueType =
     Format("all, none, or some of added, removed, disabled, enabled, locked, pin", is_event_list);
 pub(super) const HASH: ValueType =
     Format("sha1, sha256 or sha512", |text| is_one_of("sha1 sha256 sha512", text));
-pub(super) const LANGUAGE: ValueType = Format("en or de", |text| matches!(text, "en" | "de"));
+pub(super) const LANGUAGE: ValueType =
+    Format("a language, such as en or de", |text| Language::from_code(text).is_some());
 pub(super) const LAST_ACCESS: ValueType =
     Format("a boolean or a strftime format", |text| parse_switch(text).is_some() || is_date_format(text));
 pub(super) const LOG_LEVELS: ValueType = Format("off, error, warn, info, debug or trace", |text| {

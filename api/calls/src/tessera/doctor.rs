@@ -67,8 +67,8 @@ impl DoctorReport {
             severity: finding.severity.name(),
             object: finding.object,
             names: finding.names,
-            message: finding.message.english,
-            fix: finding.fix.english,
+            message: finding.message.to_string(),
+            fix: finding.fix.to_string(),
             command: finding.command,
         });
         Self { ok: !findings.iter().any(Finding::is_serious), findings: entries.collect() }

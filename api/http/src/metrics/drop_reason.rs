@@ -1,6 +1,6 @@
 //! Reasons for dropping a RADIUS packet.
 
-use crate::language::Language;
+use tessera_texts::{Language, msg};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DropReason {
@@ -59,40 +59,18 @@ impl DropReason {
     /// Returns the explanation shown to administrators.
     #[must_use]
     pub const fn message(self, language: Language) -> &'static str {
-        let (english, german) = match self {
-            Self::UnknownClient => (
-                "no RADIUS client matches this address or certificate",
-                "kein RADIUS-Client hat diese Adresse oder dieses Zertifikat",
-            ),
-            Self::UnknownNasIdentifier => (
-                "no RADIUS client at this address matches the NAS-Identifier",
-                "kein RADIUS-Client mit dieser Adresse passt zum NAS-Identifier",
-            ),
-            Self::WrongSecret => {
-                ("the shared secret does not match", "das Shared Secret stimmt nicht überein")
-            }
-            Self::Unsigned => ("the Message-Authenticator is missing", "der Message-Authenticator fehlt"),
-            Self::Malformed => ("the packet is malformed", "das Paket ist fehlerhaft"),
-            Self::UnsupportedCode => (
-                "this type of request is not accepted on this port",
-                "dieser Port bedient diese Art von Anfrage nicht",
-            ),
-            Self::Handshake => (
-                "the TLS handshake failed; check the certificates on both sides",
-                "der TLS-Handshake ist fehlgeschlagen; prüfen Sie die Zertifikate beider Seiten",
-            ),
-            Self::Busy => {
-                ("the node is overloaded or stopping", "der Knoten ist überlastet oder wird beendet")
-            }
-            Self::Duplicate => (
-                "an identical packet is already being processed",
-                "ein identisches Paket wird bereits verarbeitet",
-            ),
-            Self::UnreadableSecret => (
-                "failed to decrypt the stored shared secret; check this node's cluster key",
-                "das Shared Secret lässt sich nicht entschlüsseln; prüfen Sie den Cluster-Schlüssel",
-            ),
+        let text = match self {
+            Self::UnknownClient => msg::radius_no_radius_client_matches,
+            Self::UnknownNasIdentifier => msg::radius_no_radius_client_at,
+            Self::WrongSecret => msg::radius_shared_secret_does_not,
+            Self::Unsigned => msg::radius_message_authenticator_missing,
+            Self::Malformed => msg::radius_packet_malformed,
+            Self::UnsupportedCode => msg::radius_type_request_not_accepted,
+            Self::Handshake => msg::radius_tls_handshake_failed_check,
+            Self::Busy => msg::radius_node_overloaded_or_stopping,
+            Self::Duplicate => msg::radius_identical_packet_already_being,
+            Self::UnreadableSecret => msg::radius_failed_decrypt_stored_shared,
         };
-        language.say(english, german)
+        language.say(text)
     }
 }

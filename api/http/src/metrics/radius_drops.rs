@@ -6,9 +6,9 @@ use std::sync::{Mutex, PoisonError};
 
 use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
 use tessera_core::time::UnixMillis;
+use tessera_texts::Language;
 
 use super::drop_reason::DropReason;
-use crate::language::Language;
 
 /// The minimum interval between log lines for each drop reason, so that an attacker cannot flood the log.
 const LOG_INTERVAL_SECONDS: u64 = 10;
@@ -55,7 +55,7 @@ impl DropTracker {
         last.insert(reason, LastDrop { from, at: now, logged_at: logged_at.unwrap_or(now) });
         drop(last);
         if logged_at.is_none() {
-            tracing::warn!(%from, "dropped a RADIUS packet: {}", reason.message(Language::English));
+            tracing::warn!(%from, "dropped a RADIUS packet: {}", reason.message(Language::En));
         }
     }
 

@@ -2,9 +2,9 @@
 //!
 //! Actions are named by API path. Pages use the path of the equivalent API call.
 
-use tessera_api_http::language::Language;
 use tessera_core::audit::action::AuditAction;
 use tessera_core::audit::reason::FailureReason;
+use tessera_texts::{Language, msg};
 
 /// The minimum query length for label searches. Shorter queries would match nearly every login.
 const QUERY_CHARS_MIN: usize = 3;
@@ -12,16 +12,16 @@ const QUERY_CHARS_MIN: usize = 3;
 /// Returns the label for an audit action, if it has one.
 #[must_use]
 pub fn action_label(language: Language, action: &str) -> Option<&'static str> {
-    let [english, german] = AuditAction::find(action)?.label;
-    Some(language.say(english, german))
+    let text = AuditAction::find(action)?.label;
+    Some(language.say(text))
 }
 
 /// Returns the label for an action that failed.
 #[must_use]
 pub fn failure_label(language: Language, action: &str) -> String {
     match AuditAction::find(action).and_then(|action| action.failure_label) {
-        Some([english, german]) => language.say(english, german).to_owned(),
-        None => format!("{}: {action}", language.say("Request rejected", "Anfrage abgelehnt")),
+        Some(text) => language.say(text).to_owned(),
+        None => format!("{}: {action}", language.say(msg::audit_request_rejected)),
     }
 }
 
@@ -30,95 +30,88 @@ pub fn failure_label(language: Language, action: &str) -> String {
 #[expect(clippy::too_many_lines, reason = "one row for each reason")]
 pub const fn reason_label(language: Language, reason: FailureReason) -> &'static str {
     use FailureReason as R;
-    let (english, german) = match reason {
-        R::OtpOutsideWindow => ("Code too early or too late", "Code zu früh oder zu spät"),
-        R::WrongOtp => ("Wrong code", "Falscher Code"),
-        R::WrongPin => ("Wrong PIN or code", "Falsche PIN oder falscher Code"),
-        R::WrongPassword => ("Wrong password or code", "Falsches Passwort oder falscher Code"),
-        R::SeveralTokensMatch => ("Code matches several tokens", "Code passt zu mehreren Token"),
-        R::UnreadableInput | R::NotForwarded => ("Wrong character encoding", "Falsche Zeichenkodierung"),
-        R::MissingPass => ("PIN and code are missing", "PIN und Code fehlen"),
-        R::TokenLocked => ("Locked after too many wrong codes", "Gesperrt nach zu vielen falschen Codes"),
-        R::UnfamiliarNetwork => ("Locked for unfamiliar networks", "Für fremde Netze gesperrt"),
-        R::SourceBlocked => ("Blocked for password spraying", "Wegen Password Spraying blockiert"),
-        R::TokenDisabled => ("Token is disabled", "Token ist deaktiviert"),
-        R::TokenNotYetValid => ("Token is not valid yet", "Token ist noch nicht gültig"),
-        R::TokenExpired => ("Token has expired", "Token ist abgelaufen"),
-        R::TokenUseLimit | R::TokenSuccessLimit => ("Usage limit reached", "Nutzungslimit erreicht"),
-        R::TokenRealmMismatch => ("Token belongs to another realm", "Token eines anderen Realms"),
-        R::TokenNotSetUp => ("Token is not set up yet", "Token ist noch nicht eingerichtet"),
-        R::NoMatchingToken => ("No matching token", "Kein passendes Token"),
-        R::UserHasNoToken => ("No token", "Kein Token"),
-        R::NoEnrollmentAddress => ("No phone number or email address", "Keine Telefonnummer oder E-Mail"),
-        R::NoRecipient => ("No phone number or address for the OTP", "Kein Empfänger für das OTP"),
-        R::UnknownUser => ("Unknown user", "Unbekannter Benutzer"),
-        R::UserBlocked => ("User is blocked", "Benutzer ist blockiert"),
-        R::TokenSuspended => {
-            ("Token of a departed or renamed user", "Token eines ausgeschiedenen oder umbenannten Benutzers")
-        }
-        R::ForwardTargetStopped => ("Target token is stopped", "Ziel-Token ist gestoppt"),
-        R::AccountDisabled => ("Account is disabled", "Konto ist deaktiviert"),
-        R::GuestAccount => ("Guest account", "Gastkonto"),
-        R::AccountExpired => ("Account has expired", "Konto ist abgelaufen"),
-        R::AccountLocked => ("Account is locked", "Konto ist gesperrt"),
-        R::PasswordExpired => ("Password has expired", "Passwort ist abgelaufen"),
-        R::PasswordMustChange => ("Password must be changed", "Passwort muss geändert werden"),
-        R::OutsideLogonHours => ("Outside the logon hours", "Außerhalb der Anmeldezeiten"),
-        R::WorkstationNotAllowed => {
-            ("Account is restricted to certain computers", "Konto ist auf bestimmte Computer beschränkt")
-        }
-        R::ClientNotAuthorized => {
-            ("User or address is not allowed", "Benutzer oder Adresse ist nicht erlaubt")
-        }
-        R::TokenTypeNotAuthorized => ("Token type is not allowed", "Token-Typ ist nicht erlaubt"),
-        R::SerialNotAuthorized => ("Token is not allowed", "Token ist nicht erlaubt"),
-        R::PasswordCheckRefused => ("Password check refused", "Passwortprüfung verweigert"),
-        R::ResolverUnavailable => ("No response from the resolver", "Keine Antwort vom Resolver"),
-        R::OtpServerUnavailable => {
-            ("No response from the validation server", "Keine Antwort vom Validierungsserver")
-        }
-        R::ForwardRejected => ("Rejected by another server", "Von einem anderen Server abgelehnt"),
-        R::ForwardUnavailable => ("No response from the other server", "Keine Antwort vom anderen Server"),
-        R::ForwardMisconfigured => ("Forwarding is misconfigured", "Weiterleitung ist falsch konfiguriert"),
-        R::UnknownTransaction | R::PushUnknownRequest => ("Unknown request", "Unbekannte Anfrage"),
-        R::ChallengeExpired => ("Request has expired", "Anfrage ist abgelaufen"),
-        R::ChallengeAlreadyAnswered | R::PushAlreadyAnswered => ("Already answered", "Bereits beantwortet"),
-        R::ChallengeNotVisible => ("No access to this request", "Kein Zugriff auf diese Anfrage"),
-        R::MessageNotSent => ("Failed to send the code", "Code konnte nicht gesendet werden"),
-        R::PushNotConfirmed => ("Not confirmed on the phone", "Nicht am Handy bestätigt"),
-        R::PushWrongButton => ("Wrong choice on the phone", "Falsche Auswahl am Handy"),
-        R::PasskeyRejected => ("Passkey rejected", "Passkey abgelehnt"),
-        R::PasskeyMalformed => ("Invalid passkey response", "Ungültige Passkey-Antwort"),
-        R::PasskeyUnknown => ("Unknown passkey", "Passkey ist unbekannt"),
-        R::PasskeyNeedsPassword => ("Passkey needs the password once", "Passkey braucht einmal das Passwort"),
-        R::PasskeyOwnerUnknown => ("Passkey owner not found", "Besitzer des Passkeys nicht gefunden"),
-        R::RefillTokenUnknown => ("Unknown offline refill token", "Unbekanntes Offline-Refill-Token"),
-        R::OfflineNotAllowed => ("Offline use is not allowed", "Offline-Nutzung ist nicht erlaubt"),
-        R::RadiusPapRequired => ("RADIUS client must use PAP", "RADIUS-Client muss PAP verwenden"),
-        R::TooManyPushes => ("Too many unanswered pushes", "Zu viele offene Push-Anfragen"),
-        R::RadiusPushRequired => ("One-tap push required", "Push mit einfacher Bestätigung nötig"),
-        R::RadiusPasswordTooLong => ("Password too long for RADIUS", "Passwort zu lang für RADIUS"),
-        R::RadiusReplyInvalid => ("Invalid RADIUS reply attributes", "Ungültige RADIUS-Antwortattribute"),
-        R::InvalidApplicationKey => ("Wrong application key", "Falscher Anwendungsschlüssel"),
-        R::ApplicationKeyRequired => ("Application key is missing", "Anwendungsschlüssel fehlt"),
-        R::ApplicationDisabled => ("Application is disabled", "Anwendung ist deaktiviert"),
-        R::NoApplication => ("Client belongs to no application", "Client gehört zu keiner Anwendung"),
-        R::NotInRealm => ("Not in the application's realm", "Nicht im Realm der Anwendung"),
-        R::NotInGroup => ("Not in an allowed group", "In keiner zugelassenen Gruppe"),
-        R::UnstableUserId => ("No permanent user ID", "Keine dauerhafte Benutzer-ID"),
-        R::GroupsUnavailable => ("Groups could not be read", "Gruppen nicht lesbar"),
-        R::MethodNotAllowed => ("Method not allowed here", "Methode hier nicht erlaubt"),
-        R::TokenHasNoPin => ("Token has no PIN", "Token hat keine PIN"),
-        R::FirstFactorRequired => ("First factor would be skipped", "Erster Faktor würde übersprungen"),
+    let text = match reason {
+        R::OtpOutsideWindow => msg::audit_code_too_early_or,
+        R::WrongOtp => msg::audit_wrong_code,
+        R::WrongPin => msg::audit_wrong_pin_or_code,
+        R::WrongPassword => msg::audit_wrong_password_or_code,
+        R::SeveralTokensMatch => msg::audit_code_matches_several_tokens,
+        R::UnreadableInput | R::NotForwarded => msg::audit_wrong_character_encoding,
+        R::MissingPass => msg::audit_pin_and_code_missing,
+        R::TokenLocked => msg::audit_locked_after_too_many,
+        R::UnfamiliarNetwork => msg::audit_locked_for_unfamiliar_networks,
+        R::SourceBlocked => msg::audit_blocked_for_password_spraying,
+        R::TokenDisabled => msg::audit_token_disabled,
+        R::TokenNotYetValid => msg::audit_token_not_valid_yet,
+        R::TokenExpired => msg::audit_token_expired,
+        R::TokenUseLimit | R::TokenSuccessLimit => msg::audit_usage_limit_reached,
+        R::TokenRealmMismatch => msg::audit_token_belongs_another_realm,
+        R::TokenNotSetUp => msg::audit_token_not_set_up,
+        R::NoMatchingToken => msg::audit_no_matching_token,
+        R::UserHasNoToken => msg::audit_no_token,
+        R::NoEnrollmentAddress => msg::audit_no_phone_number_or,
+        R::NoRecipient => msg::audit_no_phone_number_or_address,
+        R::UnknownUser => msg::audit_unknown_user,
+        R::UserBlocked => msg::audit_user_blocked,
+        R::TokenSuspended => msg::audit_token_departed_or_renamed,
+        R::ForwardTargetStopped => msg::audit_target_token_stopped,
+        R::AccountDisabled => msg::audit_account_disabled,
+        R::GuestAccount => msg::audit_guest_account,
+        R::AccountExpired => msg::audit_account_expired,
+        R::AccountLocked => msg::audit_account_locked,
+        R::PasswordExpired => msg::audit_password_expired,
+        R::PasswordMustChange => msg::audit_password_must_changed,
+        R::OutsideLogonHours => msg::audit_outside_logon_hours,
+        R::WorkstationNotAllowed => msg::audit_account_restricted_certain_computers,
+        R::ClientNotAuthorized => msg::audit_user_or_address_not,
+        R::TokenTypeNotAuthorized => msg::audit_token_type_not_allowed,
+        R::SerialNotAuthorized => msg::audit_token_not_allowed,
+        R::PasswordCheckRefused => msg::audit_password_check_refused,
+        R::ResolverUnavailable => msg::audit_no_response_from_resolver,
+        R::OtpServerUnavailable => msg::audit_no_response_from_validation,
+        R::ForwardRejected => msg::audit_rejected_by_another_server,
+        R::ForwardUnavailable => msg::audit_no_response_from_other,
+        R::ForwardMisconfigured => msg::audit_forwarding_misconfigured,
+        R::UnknownTransaction | R::PushUnknownRequest => msg::audit_unknown_request,
+        R::ChallengeExpired => msg::audit_request_expired,
+        R::ChallengeAlreadyAnswered | R::PushAlreadyAnswered => msg::audit_already_answered,
+        R::ChallengeNotVisible => msg::audit_no_access_request,
+        R::MessageNotSent => msg::audit_failed_send_code,
+        R::PushNotConfirmed => msg::audit_not_confirmed_on_phone,
+        R::PushWrongButton => msg::audit_wrong_choice_on_phone,
+        R::PasskeyRejected => msg::audit_passkey_rejected,
+        R::PasskeyMalformed => msg::audit_invalid_passkey_response,
+        R::PasskeyUnknown => msg::audit_unknown_passkey,
+        R::PasskeyNeedsPassword => msg::audit_passkey_needs_password_once,
+        R::PasskeyOwnerUnknown => msg::audit_passkey_owner_not_found,
+        R::RefillTokenUnknown => msg::audit_unknown_offline_refill_token,
+        R::OfflineNotAllowed => msg::audit_offline_use_not_allowed,
+        R::RadiusPapRequired => msg::audit_radius_client_must_use,
+        R::TooManyPushes => msg::audit_too_many_unanswered_pushes,
+        R::RadiusPushRequired => msg::audit_one_tap_push_required,
+        R::RadiusPasswordTooLong => msg::audit_password_too_long_for,
+        R::RadiusReplyInvalid => msg::audit_invalid_radius_reply_attributes,
+        R::InvalidApplicationKey => msg::audit_wrong_application_key,
+        R::ApplicationKeyRequired => msg::audit_application_key_missing,
+        R::ApplicationDisabled => msg::audit_application_disabled,
+        R::NoApplication => msg::audit_client_belongs_no_application,
+        R::NotInRealm => msg::audit_not_in_applications_realm,
+        R::NotInGroup => msg::audit_not_in_allowed_group,
+        R::UnstableUserId => msg::audit_no_permanent_user_id,
+        R::GroupsUnavailable => msg::audit_groups_could_not_read,
+        R::MethodNotAllowed => msg::audit_method_not_allowed_here,
+        R::TokenHasNoPin => msg::audit_token_no_pin,
+        R::FirstFactorRequired => msg::audit_first_factor_would_skipped,
     };
-    language.say(english, german)
+    language.say(text)
 }
 
 /// Returns glob patterns for the actions whose label matches `text` in either language.
 #[must_use]
 pub fn actions_matching(text: &str) -> Vec<String> {
-    let matching =
-        AuditAction::all().filter(|action| action.label.iter().any(|label| matches_word_start(text, label)));
+    let matching = AuditAction::all().filter(|action| {
+        Language::ALL.iter().any(|language| matches_word_start(text, language.say(action.label)))
+    });
     matching.map(|action| action.name.to_owned()).collect()
 }
 
@@ -128,7 +121,7 @@ pub fn reasons_matching(text: &str) -> Vec<FailureReason> {
     let matches = |language, reason| matches_word_start(text, reason_label(language, reason));
     FailureReason::ALL
         .iter()
-        .filter(|reason| matches(Language::English, **reason) || matches(Language::German, **reason))
+        .filter(|reason| matches(Language::En, **reason) || matches(Language::De, **reason))
         .copied()
         .collect()
 }
@@ -144,6 +137,7 @@ fn matches_word_start(text: &str, label: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]
@@ -154,22 +148,22 @@ mod tests {
             ("api/v2/tokens/TOTP1", "Tokens viewed", "Token angesehen"),
             ("manage/audit", "Page opened", "Seite geöffnet"),
         ] {
-            assert_eq!(action_label(Language::English, action), Some(english), "{action}");
-            assert_eq!(action_label(Language::German, action), Some(german), "{action}");
+            assert_eq!(action_label(Language::En, action), Some(english), "{action}");
+            assert_eq!(action_label(Language::De, action), Some(german), "{action}");
         }
-        assert_eq!(action_label(Language::English, "nothing/known"), None);
+        assert_eq!(action_label(Language::En, "nothing/known"), None);
     }
 
     #[test]
     fn failure_labels_do_not_claim_success() {
-        assert_eq!(failure_label(Language::English, "system/setRadiusClient"), "RADIUS client not saved");
-        assert_eq!(failure_label(Language::English, "manage/cluster"), "Request rejected: manage/cluster");
+        assert_eq!(failure_label(Language::En, "system/setRadiusClient"), "RADIUS client not saved");
+        assert_eq!(failure_label(Language::En, "manage/cluster"), "Request rejected: manage/cluster");
     }
 
     #[test]
     fn reasons_have_labels_in_both_languages() {
-        assert_eq!(reason_label(Language::English, FailureReason::WrongOtp), "Wrong code");
-        assert_eq!(reason_label(Language::German, FailureReason::WrongOtp), "Falscher Code");
+        assert_eq!(reason_label(Language::En, FailureReason::WrongOtp), "Wrong code");
+        assert_eq!(reason_label(Language::De, FailureReason::WrongOtp), "Falscher Code");
     }
 
     #[test]

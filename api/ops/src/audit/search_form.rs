@@ -1,7 +1,7 @@
 //! Options of the audit log search form.
 
-use tessera_api_http::language::Language;
 use tessera_core::text::percent::url_encode;
+use tessera_texts::{Language, msg};
 
 use super::login_filter::LoginFilter;
 
@@ -34,10 +34,10 @@ impl EventFilter {
 
     pub const fn label(self, language: Language) -> &'static str {
         match self {
-            Self::All => language.say("All", "Alle"),
-            Self::Refused => language.say("Rejected", "Abgelehnt"),
-            Self::Changes => language.say("Changes by administrators", "Änderungen durch Administratoren"),
-            Self::Logins => language.say("Logins", "Anmeldungen"),
+            Self::All => language.say(msg::common_all),
+            Self::Refused => language.say(msg::common_rejected),
+            Self::Changes => language.say(msg::audit_changes_by_administrators),
+            Self::Logins => language.say(msg::common_logins),
         }
     }
 }
@@ -74,11 +74,11 @@ impl TimeFilter {
 
     pub const fn label(self, language: Language) -> &'static str {
         match self {
-            Self::Any => language.say("Any time", "Jederzeit"),
-            Self::Today => language.say("Today", "Heute"),
-            Self::Week => language.say("7 days", "7 Tage"),
-            Self::Month => language.say("30 days", "30 Tage"),
-            Self::Custom => language.say("Custom range", "Zeitraum"),
+            Self::Any => language.say(msg::audit_any_time),
+            Self::Today => language.say(msg::common_today),
+            Self::Week => language.say(msg::common_7_days),
+            Self::Month => language.say(msg::common_30_days),
+            Self::Custom => language.say(msg::audit_custom_range),
         }
     }
 }

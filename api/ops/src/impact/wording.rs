@@ -1,8 +1,7 @@
 //! An impact in English and German.
 
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::impact::{Effect, Impact, Omission, Service, Uncertainty};
+use tessera_texts::{Language, msg, say};
 
 use crate::audit::labels::reason_label;
 
@@ -10,31 +9,11 @@ use crate::audit::labels::reason_label;
 pub fn summary(language: Language, impact: &Impact) -> String {
     let people = people(language, impact.evaluated);
     match (impact.evaluated, impact.affected.is_empty()) {
-        (0, true) if impact.omissions.is_empty() => say!(
-            language,
-            "The impact is unknown: there are no logins from the last 7 days to go by.",
-            "Die Auswirkung ist unbekannt: Aus den letzten 7 Tagen liegen keine Anmeldungen vor."
-        ),
-        (0, _) => say!(
-            language,
-            "The impact is unknown: no login could be evaluated.",
-            "Die Auswirkung ist unbekannt: Keine Anmeldung konnte ausgewertet werden."
-        ),
-        (_, true) if impact.is_complete() => say!(
-            language,
-            "No change for the {people} who logged in during the last 7 days.",
-            "Keine Änderung für {people} mit Anmeldungen in den letzten 7 Tagen."
-        ),
-        (_, true) => say!(
-            language,
-            "The impact is only partly known. The part that was evaluated makes no difference for {people}.",
-            "Die Auswirkung ist nur teilweise bekannt. Der ausgewertete Teil ändert für {people} nichts."
-        ),
-        (_, false) => say!(
-            language,
-            "Based on the logins of {people} in the last 7 days:",
-            "Nach den Anmeldungen von {people} in den letzten 7 Tagen:"
-        ),
+        (0, true) if impact.omissions.is_empty() => say!(language, impact_impact_unknown_there_no),
+        (0, _) => say!(language, impact_impact_unknown_no_login),
+        (_, true) if impact.is_complete() => say!(language, impact_no_change_for_people, people),
+        (_, true) => say!(language, impact_impact_only_partly_known, people),
+        (_, false) => say!(language, impact_based_on_logins_people, people),
     }
 }
 
@@ -43,68 +22,42 @@ pub fn summary(language: Language, impact: &Impact) -> String {
 pub fn group(language: Language, effect: Effect, service: &Service, count: usize) -> String {
     let people = people(language, count);
     let who = match service {
-        Service::Application(name) => say!(language, "{people} who used {name}", "{people} bei {name}"),
+        Service::Application(name) => say!(language, impact_people_who_used_name, people, name),
         Service::RadiusClient(name) => {
-            say!(language, "{people} who used the RADIUS client {name}", "{people} beim RADIUS-Client {name}")
+            say!(language, impact_people_who_used_radius, people, name)
         }
         Service::Http => {
-            say!(language, "{people} whose client has no application", "{people} bei Clients ohne Anwendung")
+            say!(language, impact_people_whose_client_no, people)
         }
     };
-    // The plural ending of the German verbs.
-    let n = if count == 1 { "" } else { "n" };
     match effect {
         Effect::Rejected(reason) => {
             let reason =
                 reason.map(|reason| format!(" ({})", reason_label(language, reason))).unwrap_or_default();
-            say!(language, "{who} would be rejected{reason}", "{who} würde{n} abgelehnt{reason}")
+            say!(language, impact_who_would_rejected_reason, who, reason, count)
         }
-        Effect::FewerFactors(count) => {
-            let factors = factors(language, count);
-            say!(language, "{who} would get in {factors}", "{who} käme{n} {factors} hinein")
+        Effect::FewerFactors(number) => {
+            let factors = factors(language, number);
+            say!(language, impact_who_would_get_in, who, factors, count)
         }
-        Effect::Unchecked => say!(
-            language,
-            "{who} would get in without any check by Tessera",
-            "{who} käme{n} ohne Prüfung durch Tessera hinein"
-        ),
-        Effect::FirstFactorDelegated => say!(
-            language,
-            "{who} would get in without Tessera checking a password or PIN",
-            "{who} käme{n} hinein, ohne dass Tessera ein Passwort oder eine PIN prüft"
-        ),
-        Effect::Admitted(count) => {
-            let factors = factors(language, count);
-            say!(language, "{who} would gain access {factors}", "{who} bekäme{n} {factors} Zugang")
+        Effect::Unchecked => say!(language, impact_who_would_get_in_without, who, count),
+        Effect::FirstFactorDelegated => say!(language, impact_who_would_get_in_without_tessera, who, count),
+        Effect::Admitted(number) => {
+            let factors = factors(language, number);
+            say!(language, impact_who_would_gain_access, who, factors, count)
         }
         Effect::Forwarded => {
-            say!(
-                language,
-                "{who} would be checked by another server",
-                "{who} würde{n} von einem anderen Server geprüft"
-            )
+            say!(language, impact_who_would_checked_by, who, count)
         }
         Effect::OtherMethod => {
-            say!(
-                language,
-                "{who} would have to use another method",
-                "{who} müsste{n} eine andere Methode verwenden"
-            )
+            say!(language, impact_who_would_use_another, who, count)
         }
         Effect::OtherInput => {
-            say!(
-                language,
-                "{who} would have to type something else",
-                "{who} müsste{n} etwas anderes eingeben"
-            )
+            say!(language, impact_who_would_type_something, who, count)
         }
         Effect::Unknown(cause) => {
             let cause = uncertainty(language, cause);
-            say!(
-                language,
-                "{who} could not be evaluated ({cause})",
-                "{who} konnte{n} nicht ausgewertet werden ({cause})"
-            )
+            say!(language, impact_who_could_not_evaluated, who, cause, count)
         }
     }
 }
@@ -114,67 +67,36 @@ pub fn omission(language: Language, omission: &Omission) -> String {
     let text = match omission {
         Omission::Changes(names) => {
             let names = names.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
-            return say!(
-                language,
-                "Not evaluated, but may change or break logins: {names}.",
-                "Nicht ausgewertet, kann aber Anmeldungen ändern oder verhindern: {names}."
-            );
+            return say!(language, impact_not_evaluated_but_may, names);
         }
-        Omission::AuditLogUnavailable => {
-            language.say("The audit log could not be read.", "Das Audit-Log konnte nicht gelesen werden.")
-        }
-        Omission::TooManyLogins => language.say(
-            "There were too many different logins to evaluate them all.",
-            "Es gab zu viele verschiedene Anmeldungen, um alle auszuwerten.",
-        ),
-        Omission::OtherRealms => language.say(
-            "Realms whose logins you may not see were not evaluated.",
-            "Realms, deren Anmeldungen Sie nicht sehen dürfen, wurden nicht ausgewertet.",
-        ),
-        Omission::OtherTimes { .. } => language.say(
-            "Time windows in policies were evaluated only for the current time.",
-            "Zeitfenster in Richtlinien wurden nur für die aktuelle Uhrzeit ausgewertet.",
-        ),
-        Omission::Aliases => language.say(
-            "The audit log does not show who uses the realm aliases that would be removed.",
-            "Das Audit-Log zeigt nicht, wer die entfallenden Realm-Aliasse verwendet.",
-        ),
-        Omission::WithoutUser => language.say(
-            "Logins without a user name were not evaluated.",
-            "Anmeldungen ohne Benutzernamen wurden nicht ausgewertet.",
-        ),
+        Omission::AuditLogUnavailable => language.say(msg::impact_audit_log_could_not),
+        Omission::TooManyLogins => language.say(msg::impact_there_too_many_different),
+        Omission::OtherRealms => language.say(msg::impact_realms_whose_logins_may),
+        Omission::OtherTimes { .. } => language.say(msg::impact_time_windows_in_policies),
+        Omission::Aliases => language.say(msg::impact_audit_log_does_not),
+        Omission::WithoutUser => language.say(msg::impact_logins_without_user_name),
     };
     text.to_owned()
 }
 
 fn people(language: Language, count: usize) -> String {
-    let noun = if count == 1 { language.say("person", "Person") } else { language.say("people", "Personen") };
-    format!("{} {noun}", language.number(count as u64))
+    say!(language, impact_count_people, count)
 }
 
 const fn factors(language: Language, count: u8) -> &'static str {
     match count {
-        0 => language.say("without any factor", "ohne jeden Faktor"),
-        1 => language.say("with one factor", "mit nur einem Faktor"),
-        _ => language.say("with two factors", "mit zwei Faktoren"),
+        0 => language.say(msg::impact_without_any_factor),
+        1 => language.say(msg::impact_with_one_factor),
+        _ => language.say(msg::impact_with_two_factors),
     }
 }
 
 const fn uncertainty(language: Language, cause: Uncertainty) -> &'static str {
     match cause {
         Uncertainty::Outage(reason) => reason_label(language, reason),
-        Uncertainty::TooManyLookups => {
-            language.say("too many users to look up one by one", "zu viele Benutzer für Einzelabfragen")
-        }
-        Uncertainty::Connection => language.say(
-            "the client may depend on a key, secret, address or option that this change removes",
-            "der Client braucht womöglich einen Schlüssel, ein Secret, eine Adresse oder eine Option, die entfallen",
-        ),
-        Uncertainty::UserNotFound => {
-            language.say("no longer found in the realm", "im Realm nicht mehr gefunden")
-        }
-        Uncertainty::ResolverChanged => {
-            language.say("the resolver itself changes", "der Resolver selbst ändert sich")
-        }
+        Uncertainty::TooManyLookups => language.say(msg::impact_too_many_users_look),
+        Uncertainty::Connection => language.say(msg::impact_client_may_depend_on),
+        Uncertainty::UserNotFound => language.say(msg::impact_no_longer_found_in),
+        Uncertainty::ResolverChanged => language.say(msg::impact_resolver_itself_changes),
     }
 }

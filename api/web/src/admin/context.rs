@@ -3,7 +3,6 @@
 use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::page_request::{PageRequest, SignedInAdmin};
 use tessera_api_http::reply::{Reply, web_page};
 use tessera_api_ops::doctor::cache::DoctorCache;
@@ -14,6 +13,7 @@ use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver
 use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
 use tessera_core::user::RealmName;
+use tessera_texts::Language;
 
 use super::flash::{self, Flash, session_csrf};
 use super::health_cache::HealthCache;

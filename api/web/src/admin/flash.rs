@@ -5,10 +5,9 @@
 use data_encoding::BASE64URL_NOPAD;
 use maud::Html;
 use tessera_api_http::call::Call;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_api_http::say;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
+use tessera_texts::{Language, msg, say};
 
 use crate::components::form::url_encode;
 use crate::components::token::last_token_notice;
@@ -96,64 +95,66 @@ impl<'a> Flash<'a> {
 pub(crate) fn undo_link(language: Language, call: &Call) -> Option<Html> {
     let address =
         format!("/manage/undo/review?operation={}", url_encode(call.params.non_empty("operation")?));
-    Some(button("bare", &address, None, language.say("Undo…", "Rückgängig…")))
+    Some(button("bare", &address, None, language.say(msg::common_undo)))
 }
 
 /// Returns the message and, for reversible actions, an undo button.
 pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Option<(String, Option<Html>)> {
     let Flash { action, subject, count } = *flash;
-    let (english, german, opposite) = match action {
-        "unlock" => ("unlocked", "entsperrt", ""),
-        "enable" => ("enabled", "aktiviert", "disable"),
-        "disable" => ("disabled", "deaktiviert", "enable"),
-        "unassign" => ("unassigned", "nicht mehr zugewiesen", ""),
-        "assign" => ("assigned", "zugewiesen", ""),
+    let (text, opposite) = match action {
+        "unlock" => (msg::flash_unlocked, ""),
+        "enable" => (msg::flash_enabled, "disable"),
+        "disable" => (msg::common_disabled_inline, "enable"),
+        "unassign" => (msg::common_unassigned, ""),
+        "assign" => (msg::flash_assigned, ""),
         // No opposite: these actions affect all of a user's tokens, whose previous states may have differed.
-        "unblock" | "found" => ("enabled", "aktiviert", ""),
-        "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", ""),
-        "sign-out" => ("was signed out everywhere", "wurde überall abgemeldet", ""),
-        "block-user" => ("is blocked", "ist blockiert", ""),
-        "unblock-source" | "unblock-user" => ("is no longer blocked", "ist nicht mehr blockiert", ""),
-        "remove" => ("deleted", "gelöscht", ""),
-        "lost" => ("reported lost", "als verloren gemeldet", ""),
-        "purge" => ("purged", "endgültig gelöscht", ""),
-        "pin" => ("has a new PIN", "hat eine neue PIN", ""),
-        "no-pin" => ("no longer has a PIN", "hat keine PIN mehr", ""),
-        "edit" => ("changed", "geändert", ""),
-        "resync" => ("resynced", "synchronisiert", ""),
-        "try" => ("generated a valid code", "hat einen gültigen Code erzeugt", ""),
-        "password" => ("has a new password", "hat ein neues Passwort", ""),
-        "role" => ("has a new role", "hat eine neue Rolle", ""),
-        "no-role" => ("no longer has a role", "hat keine Rolle mehr", ""),
-        "revoke" => ("revoked", "widerrufen", ""),
-        "create" => ("created", "angelegt", ""),
-        "save" => ("saved", "gespeichert", ""),
-        "roll-back" => ("rolled back", "zurückgesetzt", ""),
-        "default" => ("is now the default", "ist jetzt der Standard", ""),
-        "no-default" => ("is no longer the default", "ist nicht mehr der Standard", ""),
-        "people" => ("now contains the imported users", "enthält jetzt die importierten Benutzer", ""),
-        "test" => ("works", "funktioniert", ""),
-        "forget" => ("is now the earliest report date", "ist jetzt der erste Tag mit Daten", ""),
-        "leave" => ("is being removed", "wird entfernt", ""),
-        "lead" => ("is now the leader", "ist jetzt Leader", ""),
-        "snapshot" => ("is taking a snapshot", "erstellt einen Snapshot", ""),
-        "compare" => ("have the same data", "haben dieselben Daten", ""),
-        "switch" => ("is now active", "ist jetzt aktiv", ""),
+        "unblock" | "found" => (msg::flash_enabled, ""),
+        "block" => (msg::flash_no_longer_usable_token, ""),
+        "sign-out" => (msg::flash_signed_out_everywhere, ""),
+        "block-user" => (msg::flash_blocked, ""),
+        "unblock-source" | "unblock-user" => (msg::flash_no_longer_blocked, ""),
+        "remove" => (msg::common_deleted, ""),
+        "lost" => (msg::flash_reported_lost, ""),
+        "purge" => (msg::flash_purged, ""),
+        "pin" => (msg::flash_new_pin, ""),
+        "no-pin" => (msg::flash_no_longer_pin, ""),
+        "edit" => (msg::common_changed, ""),
+        "resync" => (msg::flash_resynced, ""),
+        "try" => (msg::flash_generated_valid_code, ""),
+        "password" => (msg::flash_new_password, ""),
+        "role" => (msg::flash_new_role, ""),
+        "no-role" => (msg::flash_no_longer_role, ""),
+        "revoke" => (msg::flash_revoked, ""),
+        "create" => (msg::flash_created, ""),
+        "save" => (msg::flash_saved, ""),
+        "roll-back" => (msg::flash_rolled_back, ""),
+        "default" => (msg::flash_now_default, ""),
+        "no-default" => (msg::flash_no_longer_default, ""),
+        "people" => (msg::flash_now_contains_imported_users, ""),
+        "test" => (msg::flash_works, ""),
+        "forget" => (msg::flash_now_earliest_report_date, ""),
+        "leave" => (msg::flash_being_removed, ""),
+        "lead" => (msg::flash_now_leader, ""),
+        "snapshot" => (msg::flash_taking_snapshot, ""),
+        "compare" => (msg::flash_same_data, ""),
+        "switch" => (msg::flash_now_active, ""),
         _ => return None,
     };
-    let label = language.say(english, german);
+    let label = language.say(text);
     let text = match count {
-        1 if subject.is_empty() && !opposite.is_empty() => {
-            say!(language, "1 token {label}", "1 Token {label}")
-        }
-        1 => format!("{subject} {label}"),
-        _ => say!(language, "{count} tokens {label}", "{count} Token {label}"),
+        1 if !subject.is_empty() || opposite.is_empty() => format!("{subject} {label}"),
+        _ => say!(language, flash_count_tokens_label, count, label),
     };
     // Unassigning has no confirmation that could say this.
     let text = if action == "unassign" { format!("{text}. {}", last_token_notice(language)) } else { text };
     let undo = (!opposite.is_empty() && !subject.is_empty()).then(|| {
         let action = token_url(subject);
-        Form { action: &action, csrf }.button("bare", "action", opposite, language.say("Undo", "Rückgängig"))
+        Form { action: &action, csrf }.button(
+            "bare",
+            "action",
+            opposite,
+            language.say(msg::common_undo_label),
+        )
     });
     Some((text, undo))
 }
@@ -166,8 +167,7 @@ mod tests {
     fn offers_undo_only_for_a_single_token() {
         for (action, expected) in [("enable", true), ("disable", true), ("block", false), ("unblock", false)]
         {
-            let (_, undo) =
-                message(Language::English, "c", &Flash { action, subject: "x", count: 1 }).unwrap();
+            let (_, undo) = message(Language::En, "c", &Flash { action, subject: "x", count: 1 }).unwrap();
             assert_eq!(undo.is_some(), expected, "{action}");
         }
     }

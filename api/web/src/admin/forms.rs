@@ -11,13 +11,13 @@ use std::collections::BTreeMap;
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
 use tessera_core::context::Request;
 use tessera_core::decide::system::submission::{REVISION, Submission};
 use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
 use tessera_core::secret::SecretText;
+use tessera_texts::{Language, msg};
 
 pub(crate) use self::field::{ADD_ROW, Control, Field, Group, switch_value};
 use self::field::{Frame, Shown};
@@ -147,7 +147,7 @@ impl Editor {
             {
                 problem.clone()
             } else if matches!(refusal, Refusal::MissingParameter(_)) {
-                self.language.say("must not be empty", "darf nicht leer sein").to_owned()
+                self.language.say(msg::form_must_not_empty).to_owned()
             } else {
                 refusal.to_string()
             },
@@ -160,23 +160,17 @@ impl Editor {
         let mut labelled =
             table.iter().flat_map(|group| &group.fields).filter(|field| !field.label.is_empty());
         let text = match labelled.find_map(|field| Some((field.label, self.problem_of(field)?))) {
-            _ if self.is_stale() => language
-                .say(
-                    "What this form shows has changed since you loaded it. Load the current values, and make your change again.",
-                    "Die Daten dieses Formulars wurden inzwischen geändert. Laden Sie die aktuellen Werte, und wiederholen Sie Ihre Änderung.",
-                )
-                .to_owned(),
+            _ if self.is_stale() => language.say(msg::form_what_form_shows_changed).to_owned(),
             Some((label, problem)) => format!("{label}: {problem}"),
             None => problem_text(refusal),
         };
-        let reload =
-            || button("", url, None, language.say("Load the current values", "Aktuelle Werte laden"));
+        let reload = || button("", url, None, language.say(msg::form_load_current_values));
         let note = Note { tone: Tone::Error, title, text: &text, buttons: self.is_stale().then(reload) };
         html! { div role="alert" { (note.inline()) } }
     }
 
     pub(crate) fn not_saved(&self, table: &[Group<'_>], url: &str) -> Html {
-        self.alert(self.language.say("Not saved", "Nicht gespeichert"), table, url)
+        self.alert(self.language.say(msg::form_not_saved), table, url)
     }
 }
 
@@ -208,7 +202,7 @@ pub(crate) fn page_with_confirmation(
 impl Editor {
     pub(crate) fn with_input(typed: &[(&str, &str)]) -> Self {
         Self {
-            language: Language::English,
+            language: Language::En,
             csrf: "c".to_owned(),
             typed: typed.iter().map(|(name, value)| ((*name).to_owned(), vec![(*value).into()])).collect(),
             revision: 1,

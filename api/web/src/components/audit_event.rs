@@ -1,11 +1,11 @@
 //! Renders audit log entries in readable form.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_api_ops::audit::labels;
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::reason::FailureReason;
+use tessera_texts::{Language, msg};
 
 use super::Timestamp;
 use super::status::StatusStyle;
@@ -26,7 +26,7 @@ impl Event {
     pub(crate) fn uncertainty_note(&self, language: Language) -> Html {
         html! {
             @if self.is_uncertain {
-                p.soft.small { (language.say("Not matched by user ID; may be someone else’s", "Nicht per Benutzer-ID zugeordnet; betrifft evtl. eine andere Person")) }
+                p.soft.small { (language.say(msg::audit_not_matched_by_user)) }
             }
         }
     }
@@ -70,19 +70,19 @@ impl EventKind {
     }
 
     pub(crate) fn label(&self, language: Language) -> String {
-        let rejection = |cause: &str| format!("{}: {cause}", language.say("Rejected", "Abgelehnt"));
-        let (english, german) = match self {
-            Self::LoggedIn(None) => ("Logged in", "Angemeldet"),
+        let rejection = |cause: &str| format!("{}: {cause}", language.say(msg::common_rejected));
+        let text = match self {
+            Self::LoggedIn(None) => msg::audit_logged_in,
             Self::LoggedIn(Some(method)) => {
                 return format!(
                     "{}: {}",
-                    language.say("Logged in", "Angemeldet"),
+                    language.say(msg::audit_logged_in),
                     method_label(language, *method)
                 );
             }
-            Self::Challenged => ("Code requested", "Code angefordert"),
-            Self::Repeated => ("Repeated request", "Wiederholte Anfrage"),
-            Self::Refused(detail) if detail.is_empty() => ("Rejected", "Abgelehnt"),
+            Self::Challenged => msg::audit_code_requested,
+            Self::Repeated => msg::audit_repeated_request,
+            Self::Refused(detail) if detail.is_empty() => msg::common_rejected,
             Self::Failed(reason) => return labels::reason_label(language, *reason).to_owned(),
             Self::Refused(detail) => return rejection(detail),
             Self::Call { path, success: false, .. } => return labels::failure_label(language, path),
@@ -90,16 +90,16 @@ impl EventKind {
                 return labels::action_label(language, path).unwrap_or(path).to_owned();
             }
         };
-        language.say(english, german).to_owned()
+        language.say(text).to_owned()
     }
 }
 
 pub(crate) fn method_label(language: Language, method: LoginMethod) -> &'static str {
     match method {
         LoginMethod::Token(token_type) => type_label(language, token_type),
-        LoginMethod::Password => language.say("Password only", "Nur Passwort"),
-        LoginMethod::None => language.say("Nothing checked", "Ohne Prüfung"),
-        LoginMethod::Forwarded => language.say("Another server", "Anderer Server"),
+        LoginMethod::Password => language.say(msg::audit_password_only),
+        LoginMethod::None => language.say(msg::audit_nothing_checked),
+        LoginMethod::Forwarded => language.say(msg::audit_another_server),
     }
 }
 
@@ -115,7 +115,7 @@ impl RecentEvents {
     pub(crate) fn render(&self, language: Language, layout: fn(Language, &[Event]) -> Html) -> Html {
         html! {
             @match &self.events {
-                Ok(events) if events.is_empty() => { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } }
+                Ok(events) if events.is_empty() => { p.soft { (language.say(msg::common_none_in_audit_log)) } }
                 Ok(events) => { (layout(language, events)) }
                 Err(unread) => { (unread_note(language, unread)) }
             }
@@ -126,8 +126,8 @@ impl RecentEvents {
 pub(crate) fn unread_note(language: Language, unread: &Unread) -> Html {
     html! {
         @match unread {
-            Unread::Denied => { p.soft { (language.say("You may not see these logins.", "Sie dürfen diese Anmeldungen nicht sehen.")) } }
-            Unread::Unavailable(cause) => { p.problem { (language.say("Currently unavailable", "Derzeit nicht verfügbar")) ": " (cause) } }
+            Unread::Denied => { p.soft { (language.say(msg::audit_may_not_see_these)) } }
+            Unread::Unavailable(cause) => { p.problem { (language.say(msg::common_currently_unavailable)) ": " (cause) } }
         }
     }
 }
@@ -151,11 +151,11 @@ pub(crate) fn table(language: Language, events: &[Event]) -> Html {
         table.table {
             thead {
                 tr {
-                    th { (language.say("Time", "Zeit")) }
-                    th { (language.say("Event", "Ereignis")) }
-                    th { (language.say("Client", "Client")) }
-                    th { (language.say("Token", "Token")) }
-                    th.end { (language.say("Node", "Knoten")) }
+                    th { (language.say(msg::common_time)) }
+                    th { (language.say(msg::audit_event)) }
+                    th { (language.say(msg::audit_client)) }
+                    th { (language.say(msg::common_token)) }
+                    th.end { (language.say(msg::common_node)) }
                 }
             }
             tbody {

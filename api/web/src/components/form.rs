@@ -2,9 +2,9 @@
 
 use maud::{Html, ToHtml, html};
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_core::decision::Refusal;
 pub(crate) use tessera_core::text::percent::url_encode;
+use tessera_texts::{Language, msg};
 
 use super::Icon;
 
@@ -38,7 +38,7 @@ pub(crate) fn button(class: &str, address: &str, icon: Option<Icon>, text: &str)
 }
 
 pub(crate) fn cancel_button(language: Language, address: &str) -> Html {
-    button("", address, None, language.say("Cancel", "Abbrechen"))
+    button("", address, None, language.say(msg::common_cancel))
 }
 
 /// Renders a dialog's buttons: one that submits `action`, and one that goes `back`.

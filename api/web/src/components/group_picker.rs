@@ -2,11 +2,10 @@
 
 use maud::{Html, html};
 use tessera_api_http::call::Call;
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::directory::groups::{GroupList, ListedGroup};
 use tessera_core::decide::rollout::group_list::SuggestGroups;
 use tessera_core::policy::condition::user_list::escape_group;
+use tessera_texts::{Language, msg, say};
 
 /// Any other group can still be typed.
 const SUGGESTIONS_MAX: usize = 1000;
@@ -43,23 +42,16 @@ impl GroupPicker {
                 }
             }
             @if !self.0.as_ref().is_some_and(is_complete) {
-                span.help { (language.say("Not all groups could be listed. You can still type a name.",
-                    "Nicht alle Gruppen konnten aufgelistet werden. Sie können trotzdem einen Namen eingeben.")) }
+                span.help { (language.say(msg::group_not_all_groups_could)) }
             }
         }
     }
 }
 
 pub(crate) fn member_count(language: Language, list: &GroupList, listed: &ListedGroup) -> String {
-    let count = language.number(listed.members.try_into().unwrap_or(u64::MAX));
-    let noun = if listed.members == 1 {
-        language.say("member", "Mitglied")
-    } else {
-        language.say("members", "Mitglieder")
-    };
-    if list.is_complete_for(&listed.group.resolver) {
-        format!("{count} {noun}")
-    } else {
-        say!(language, "at least {count} {noun}", "mindestens {count} {noun}")
+    let count = listed.members;
+    match list.is_complete_for(&listed.group.resolver) {
+        true => say!(language, group_count_members, count),
+        false => say!(language, group_at_least_count_members, count),
     }
 }

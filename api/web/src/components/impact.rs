@@ -3,11 +3,10 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
-use tessera_api_http::say;
 use tessera_api_ops::impact::wording;
 use tessera_core::decide::impact::Impact;
+use tessera_texts::{Language, msg, say};
 
 use super::{Tone, hidden_input};
 
@@ -34,8 +33,7 @@ pub(crate) fn is_unreviewed(impact: &Impact, params: &Params) -> bool {
 fn fingerprint(impact: &Impact) -> String {
     let mut hasher = DefaultHasher::new();
     for ((effect, service), people) in &impact.affected {
-        wording::group(Language::English, *effect, service, people.len().next_power_of_two())
-            .hash(&mut hasher);
+        wording::group(Language::En, *effect, service, people.len().next_power_of_two()).hash(&mut hasher);
     }
     hasher.finish().to_string()
 }
@@ -46,7 +44,7 @@ fn with_buttons(language: Language, impact: &Impact, buttons: &Html) -> Html {
     html! {
         div.note.impact.(tone.class()) role="status" {
             (tone.icon())
-            h2 { (language.say("How this would affect logins", "So würde sich das auf Anmeldungen auswirken")) }
+            h2 { (language.say(msg::impact_how_would_affect_logins)) }
             p { (wording::summary(language, impact)) }
             @for ((effect, service), people) in &impact.affected {
                 details open[people.len() <= OPEN_NAMES_MAX] {
@@ -54,7 +52,7 @@ fn with_buttons(language: Language, impact: &Impact, buttons: &Html) -> Html {
                     p {
                         (people.iter().take(names_max).map(ToString::to_string).collect::<Vec<_>>().join(", "))
                         @if people.len() > names_max {
-                            (say!(language, " and {0} more", " und {0} weitere", people.len() - names_max))
+                            (say!(language, impact_and_count_more, count = people.len() - names_max))
                         }
                     }
                 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
+use tessera_texts::{Language, msg};
 
 /// How long the page waits for a slow source. The browser then requests the missing cards with `wait=true`.
 const FIRST_TIMEOUT: Duration = Duration::from_millis(150);
@@ -54,7 +54,7 @@ impl<T> Loaded<T> {
             Self::Ready(data) => content(data),
             Self::Pending => html! { p { (pending_link(language)) } },
             Self::Failed => {
-                html! { p.soft { (language.say("Currently unavailable", "Derzeit nicht verfügbar")) } }
+                html! { p.soft { (language.say(msg::common_currently_unavailable)) } }
             }
         }
     }
@@ -63,5 +63,5 @@ impl<T> Loaded<T> {
 /// Renders a placeholder for data that is still loading. The page's JavaScript reloads the enclosing section; without
 /// JavaScript, the link reloads the page.
 pub(crate) fn pending_link(language: Language) -> Html {
-    html! { a.soft data-pending href="?wait=true" { (language.say("Loading…", "Wird geladen…")) } }
+    html! { a.soft data-pending href="?wait=true" { (language.say(msg::loaded_loading)) } }
 }

@@ -1,9 +1,8 @@
 //! Pagination.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
-use tessera_api_http::say;
+use tessera_texts::{Language, msg, say};
 
 use super::Icon;
 
@@ -33,12 +32,12 @@ impl Pager {
         };
         html! {
             @if self.total > 0 {
-                span { (say!(language, "{first}–{last} of {total}", "{first}–{last} von {total}")) }
+                span { (say!(language, pager_first_last_total, first, last, total)) }
             }
             @if pages > 1 {
-                nav.buttons aria-label=(language.say("Pages", "Seiten")) {
-                    (link(self.page.saturating_sub(1), self.page > 1, Icon::Left, language.say("Previous page", "Vorige Seite")))
-                    (link(self.page + 1, self.page < pages, Icon::Right, language.say("Next page", "Nächste Seite")))
+                nav.buttons aria-label=(language.say(msg::pager_pages)) {
+                    (link(self.page.saturating_sub(1), self.page > 1, Icon::Left, language.say(msg::pager_previous_page)))
+                    (link(self.page + 1, self.page < pages, Icon::Right, language.say(msg::pager_next_page)))
                 }
             }
         }

@@ -1,16 +1,15 @@
 //! Labels for roles and their holders.
 
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::policy::role::{Holder, Role};
+use tessera_texts::{Language, msg, say};
 
 pub(crate) const fn role_label(language: Language, role: Role) -> &'static str {
     match role {
-        Role::Owner => language.say("Owner", "Inhaber"),
+        Role::Owner => language.say(msg::role_owner),
         Role::Administrator => "Administrator",
-        Role::HelpDesk => language.say("Help desk", "Helpdesk"),
+        Role::HelpDesk => language.say(msg::role_help_desk),
         Role::Auditor => "Auditor",
-        Role::Custom => language.say("Custom", "Individuell"),
+        Role::Custom => language.say(msg::role_custom),
     }
 }
 
@@ -21,8 +20,8 @@ pub(crate) fn holder_label(language: Language, holder: &Holder) -> String {
             format!("{name} ({resolver})")
         }
         Holder::Resolver(resolver) => {
-            say!(language, "All users of {resolver}", "Alle Benutzer aus {resolver}")
+            say!(language, role_all_users_resolver, resolver)
         }
-        Holder::ApiKey(name) => say!(language, "API key {name}", "API-Schlüssel {name}"),
+        Holder::ApiKey(name) => say!(language, common_api_key_name, name),
     }
 }

@@ -1,10 +1,9 @@
 //! Renders timestamps in the reader's time zone.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::{WallTime, Zone};
+use tessera_texts::{Label, Language, msg, say};
 
 /// A date relative to today. Months and days start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,29 +23,29 @@ pub(crate) struct Timestamp {
     pub(crate) minute: u8,
 }
 
-const MONTHS: [[&str; 2]; 12] = [
-    ["Jan", "Jan."],
-    ["Feb", "Feb."],
-    ["Mar", "März"],
-    ["Apr", "Apr."],
-    ["May", "Mai"],
-    ["Jun", "Juni"],
-    ["Jul", "Juli"],
-    ["Aug", "Aug."],
-    ["Sep", "Sept."],
-    ["Oct", "Okt."],
-    ["Nov", "Nov."],
-    ["Dec", "Dez."],
+const MONTHS: [Label; 12] = [
+    msg::time_jan,
+    msg::time_feb,
+    msg::time_mar,
+    msg::time_apr,
+    msg::time_may,
+    msg::time_jun,
+    msg::time_jul,
+    msg::time_aug,
+    msg::time_sep,
+    msg::time_oct,
+    msg::time_nov,
+    msg::time_dec,
 ];
 
 pub(crate) fn format_month_day(language: Language, month: u8, day: u8) -> String {
-    let [english, german] = MONTHS.get(usize::from(month).saturating_sub(1)).copied().unwrap_or_default();
-    say!(language, "{day} {english}", "{day}. {german}")
+    let month = MONTHS.get(usize::from(month).saturating_sub(1)).copied().unwrap_or_default();
+    say!(language, time_day_month, day, month)
 }
 
 /// Renders a note that names the time zone in which the page's times are shown.
 pub(crate) fn zone_note(language: Language, zone: &str) -> Html {
-    html! { span.soft { (language.say("Time zone: ", "Zeitzone: ")) (zone) } }
+    html! { span.soft { (language.say(msg::time_time_zone)) (zone) } }
 }
 
 /// Formats an absolute time that stays unambiguous when shared, such as `6 Jan 2027 23:59 (UTC)`.
@@ -65,7 +64,7 @@ impl Timestamp {
     pub(crate) fn render_short(&self, language: Language) -> Html {
         let text = match self.day {
             RelativeDay::Today => self.time_of_day(),
-            RelativeDay::Yesterday => language.say("yesterday", "gestern").to_owned(),
+            RelativeDay::Yesterday => language.say(msg::time_yesterday).to_owned(),
             RelativeDay::ThisYear { month, day } => format_month_day(language, month, day),
             RelativeDay::Other { year, month, day } => {
                 format!("{} {year}", format_month_day(language, month, day))
@@ -79,7 +78,7 @@ impl Timestamp {
         let clock = self.time_of_day();
         let text = match self.day {
             RelativeDay::Today => clock,
-            RelativeDay::Yesterday => say!(language, "Yesterday {clock}", "Gestern {clock}"),
+            RelativeDay::Yesterday => say!(language, time_yesterday_clock, clock),
             RelativeDay::ThisYear { month, day } => {
                 format!("{} {clock}", format_month_day(language, month, day))
             }
@@ -96,7 +95,7 @@ impl Timestamp {
             return self.render_long(language);
         }
         let clock = self.time_of_day();
-        self.element(&say!(language, "Today {clock}", "Heute {clock}"))
+        self.element(&say!(language, time_today_clock, clock))
     }
 
     /// Renders the timestamp for use in a sentence: `today 17:05`, `yesterday` or the date.
@@ -105,7 +104,7 @@ impl Timestamp {
             return self.render_short(language);
         }
         let clock = self.time_of_day();
-        self.element(&say!(language, "today {clock}", "heute {clock}"))
+        self.element(&say!(language, time_today_clock_inline, clock))
     }
 
     fn element(&self, text: &str) -> Html {
@@ -127,11 +126,11 @@ mod tests {
             (RelativeDay::ThisYear { month: 12, day: 3 }, ">3 Dec<", ">3 Dec 17:05<"),
             (RelativeDay::Other { year: 2024, month: 5, day: 31 }, ">31 May 2024<", ">31 May 2024 17:05<"),
         ] {
-            assert!(timestamp(day).render_short(Language::English).into_string().contains(short), "{short}");
-            assert!(timestamp(day).render_long(Language::English).into_string().contains(long), "{long}");
+            assert!(timestamp(day).render_short(Language::En).into_string().contains(short), "{short}");
+            assert!(timestamp(day).render_long(Language::En).into_string().contains(long), "{long}");
         }
         let german =
-            timestamp(RelativeDay::ThisYear { month: 3, day: 3 }).render_long(Language::German).into_string();
+            timestamp(RelativeDay::ThisYear { month: 3, day: 3 }).render_long(Language::De).into_string();
         assert!(german.contains(">3. März 17:05<") && german.contains("2026-12-17T16:20:00Z"));
     }
 }

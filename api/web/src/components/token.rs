@@ -1,10 +1,9 @@
 //! Labels for token types and states.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::record::TokenType;
+use tessera_texts::{Label, Language, msg, say};
 
 use super::Icon;
 use super::form::url_encode;
@@ -14,7 +13,7 @@ use super::status::StatusStyle;
 pub(crate) struct TokenTypeLabel {
     pub(crate) icon: Icon,
     /// The English and German names.
-    pub(crate) names: [&'static str; 2],
+    pub(crate) names: Label,
     /// Whether the token displays codes that can be tested.
     pub(crate) shows_codes: bool,
 }
@@ -28,33 +27,33 @@ impl TokenTypeLabel {
         let is_generated = ["TOTP", "OATH", "HMAC", "LSTO"].iter().any(|prefix| serial.starts_with(prefix));
         let token_type = token_type.to_ascii_lowercase();
         let (icon, names) = match token_type.as_str() {
-            "hmac" | "totp" if is_generated => (Icon::Phone, ["Authenticator app", "Authenticator-App"]),
-            "hmac" | "totp" => (Icon::Token, ["OTP token", "OTP-Token"]),
-            "motp" => (Icon::Phone, ["mOTP app", "mOTP-App"]),
-            "sms" => (Icon::Message, ["SMS", "SMS"]),
-            "voice" => (Icon::Phone, ["Phone call", "Anruf"]),
-            "email" => (Icon::Envelope, ["Email", "E-Mail"]),
-            "yubikey" | "yubico" => (Icon::Key, ["YubiKey", "YubiKey"]),
-            "pw" => (Icon::Lock, ["Password", "Passwort"]),
-            "spass" => (Icon::Lock, ["PIN only", "Nur PIN"]),
-            "dpw" => (Icon::Lock, ["Daily password", "Tagespasswort"]),
-            "ocra2" => (Icon::Phone, ["Signing app", "Signatur-App"]),
-            "forward" => (Icon::Swap, ["Forwarding token", "Weiterleitung"]),
-            "remote" => (Icon::Swap, ["Remote server", "Remote-Server"]),
-            "radius" => (Icon::Swap, ["RADIUS server", "RADIUS-Server"]),
-            "qr" => (Icon::Phone, ["QR code scan", "QR-Code scannen"]),
-            "push" => (Icon::Phone, ["Phone approval", "Bestätigung am Handy"]),
-            "tan" => (Icon::Lines, ["Recovery codes", "Notfallcodes"]),
-            "fido2" | "u2f" => (Icon::Fingerprint, ["Passkey", "Passkey"]),
-            _ => (Icon::Token, ["Token", "Token"]),
+            "hmac" | "totp" if is_generated => (Icon::Phone, msg::common_authenticator_app),
+            "hmac" | "totp" => (Icon::Token, msg::token_otp_token),
+            "motp" => (Icon::Phone, msg::common_motp_app),
+            "sms" => (Icon::Message, msg::common_sms),
+            "voice" => (Icon::Phone, msg::common_phone_call),
+            "email" => (Icon::Envelope, msg::common_email),
+            "yubikey" | "yubico" => (Icon::Key, msg::common_yubikey),
+            "pw" => (Icon::Lock, msg::common_password),
+            "spass" => (Icon::Lock, msg::common_pin_only),
+            "dpw" => (Icon::Lock, msg::common_daily_password),
+            "ocra2" => (Icon::Phone, msg::token_signing_app),
+            "forward" => (Icon::Swap, msg::common_forwarding_token),
+            "remote" => (Icon::Swap, msg::common_remote_server),
+            "radius" => (Icon::Swap, msg::common_radius_server),
+            "qr" => (Icon::Phone, msg::token_qr_code_scan),
+            "push" => (Icon::Phone, msg::token_phone_approval),
+            "tan" => (Icon::Lines, msg::common_recovery_codes),
+            "fido2" | "u2f" => (Icon::Fingerprint, msg::common_passkey),
+            _ => (Icon::Token, msg::common_token),
         };
         let shows_codes = ["hmac", "totp", "motp", "yubikey"].contains(&token_type.as_str());
         Self { icon, names, shows_codes }
     }
 
     pub(crate) const fn name(self, language: Language) -> &'static str {
-        let [english, german] = self.names;
-        language.say(english, german)
+        let text = self.names;
+        language.say(text)
     }
 
     pub(crate) fn render(self, language: Language) -> Html {
@@ -64,21 +63,21 @@ impl TokenTypeLabel {
 
 pub(crate) const fn state_label(language: Language, state: TokenState) -> (StatusStyle, &'static str) {
     match state {
-        TokenState::Ready => (StatusStyle::Healthy, language.say("Ready", "Bereit")),
-        TokenState::Unused => (StatusStyle::New, language.say("Never used", "Nie benutzt")),
-        TokenState::Expiring => (StatusStyle::Warn, language.say("Expires soon", "Läuft bald ab")),
-        TokenState::Lost => (StatusStyle::Warn, language.say("Lost", "Verloren")),
-        TokenState::Orphaned => (StatusStyle::Warn, language.say("Orphaned", "Verwaist")),
-        TokenState::Suspended => (StatusStyle::Warn, language.say("Suspended", "Ausgesetzt")),
-        TokenState::Locked => (StatusStyle::Error, language.say("Locked", "Gesperrt")),
-        TokenState::Expired => (StatusStyle::Error, language.say("Expired", "Abgelaufen")),
-        TokenState::UsedUp => (StatusStyle::Error, language.say("Used up", "Aufgebraucht")),
-        TokenState::Corrupt => (StatusStyle::Error, language.say("Corrupt", "Beschädigt")),
-        TokenState::Forbidden => (StatusStyle::Error, language.say("Not allowed", "Nicht erlaubt")),
-        TokenState::Disabled => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
-        TokenState::NotYetValid => (StatusStyle::Off, language.say("Not valid yet", "Noch nicht gültig")),
-        TokenState::Pending => (StatusStyle::Off, language.say("Setup incomplete", "Nicht eingerichtet")),
-        TokenState::Unassigned => (StatusStyle::Off, language.say("Unassigned", "Nicht zugewiesen")),
+        TokenState::Ready => (StatusStyle::Healthy, language.say(msg::token_ready)),
+        TokenState::Unused => (StatusStyle::New, language.say(msg::token_never_used)),
+        TokenState::Expiring => (StatusStyle::Warn, language.say(msg::token_expires_soon)),
+        TokenState::Lost => (StatusStyle::Warn, language.say(msg::token_lost)),
+        TokenState::Orphaned => (StatusStyle::Warn, language.say(msg::token_orphaned)),
+        TokenState::Suspended => (StatusStyle::Warn, language.say(msg::token_suspended)),
+        TokenState::Locked => (StatusStyle::Error, language.say(msg::common_locked)),
+        TokenState::Expired => (StatusStyle::Error, language.say(msg::token_expired)),
+        TokenState::UsedUp => (StatusStyle::Error, language.say(msg::token_used_up)),
+        TokenState::Corrupt => (StatusStyle::Error, language.say(msg::token_corrupt)),
+        TokenState::Forbidden => (StatusStyle::Error, language.say(msg::token_not_allowed)),
+        TokenState::Disabled => (StatusStyle::Off, language.say(msg::common_disabled)),
+        TokenState::NotYetValid => (StatusStyle::Off, language.say(msg::token_not_valid_yet)),
+        TokenState::Pending => (StatusStyle::Off, language.say(msg::common_setup_incomplete)),
+        TokenState::Unassigned => (StatusStyle::Off, language.say(msg::common_unassigned_label)),
     }
 }
 
@@ -98,9 +97,9 @@ pub(crate) fn code_list(language: Language, codes: &[String]) -> Html {
             ol.card.codes { @for code in codes { li.code { (format_code(code)) } } }
             // These buttons stay hidden until a script reveals them.
             div.buttons {
-                button.button type="button" hidden data-codes="copy" data-done=(language.say("Copied", "Kopiert")) { (language.say("Copy", "Kopieren")) }
-                button.button type="button" hidden data-codes="download" { (language.say("Download", "Herunterladen")) }
-                button.button type="button" hidden data-codes="print" { (language.say("Print", "Drucken")) }
+                button.button type="button" hidden data-codes="copy" data-done=(language.say(msg::common_copied)) { (language.say(msg::common_copy)) }
+                button.button type="button" hidden data-codes="download" { (language.say(msg::token_download)) }
+                button.button type="button" hidden data-codes="print" { (language.say(msg::token_print)) }
             }
         }
     }
@@ -120,34 +119,20 @@ pub(crate) fn token_url(serial: &str) -> String {
 /// Says for how long the deletion of a token can be undone.
 pub(crate) fn undo_notice(language: Language, days: u32) -> String {
     match days {
-        0 => language.say("This cannot be undone.", "Das lässt sich nicht rückgängig machen.").to_owned(),
-        1 => language
-            .say("You can undo this for one day.", "Das lässt sich einen Tag lang rückgängig machen.")
-            .to_owned(),
-        _ => say!(
-            language,
-            "You can undo this for {days} days.",
-            "Das lässt sich {days} Tage lang rückgängig machen."
-        ),
+        0 => language.say(msg::token_cannot_undone).to_owned(),
+        count => say!(language, token_can_undo_for_count, count),
     }
 }
 
 /// Says what deleting or unassigning a user's last token allows.
 pub(crate) fn last_token_notice(language: Language) -> &'static str {
-    language.say(
-        "A user with no token left can log in or enroll with only a password, where policies allow that.",
-        "Wer kein Token mehr hat, kann sich allein mit dem Passwort anmelden oder eines einrichten, wo Richtlinien das erlauben.",
-    )
+    language.say(msg::token_user_with_no_token)
 }
 
 /// Renders hidden error messages. The script reveals the one that matches the browser's error.
 pub(crate) fn passkey_errors(language: Language, duplicate: &str, wrong_domain: &str) -> Html {
-    let cancelled_text = language.say(
-        "The request timed out or was cancelled. Try again.",
-        "Die Anfrage ist abgelaufen oder wurde abgebrochen. Versuchen Sie es noch einmal.",
-    );
-    let unsupported_text =
-        language.say("This browser does not support passkeys.", "Dieser Browser unterstützt keine Passkeys.");
+    let cancelled_text = language.say(msg::token_request_timed_out_or);
+    let unsupported_text = language.say(msg::token_browser_does_not_support);
     let errors = [
         ("InvalidStateError", duplicate),
         ("SecurityError", wrong_domain),
@@ -156,18 +141,18 @@ pub(crate) fn passkey_errors(language: Language, duplicate: &str, wrong_domain: 
     ];
     html! {
         @for (name, text) in errors { p.problem role="alert" hidden data-problem=(name) { (text) } }
-        noscript { p.soft.small { (language.say("Passkeys need JavaScript.", "Passkeys brauchen JavaScript.")) } }
+        noscript { p.soft.small { (language.say(msg::token_passkeys_need_javascript)) } }
     }
 }
 
 /// Returns a distinct label for each type, unlike the token list, which uses one label for several related types.
 pub(crate) fn type_label(language: Language, token_type: TokenType) -> &'static str {
     let labels = [
-        (TokenType::Totp, language.say("Time-based (TOTP)", "Zeitbasiert (TOTP)")),
-        (TokenType::Hmac, language.say("Counter-based (HOTP)", "Zählerbasiert (HOTP)")),
-        (TokenType::Push, language.say("Push notification", "Push-Benachrichtigung")),
-        (TokenType::Qr, language.say("QR code login", "Anmeldung per QR-Code")),
-        (TokenType::U2f, language.say("Security key (U2F)", "Sicherheitsschlüssel (U2F)")),
+        (TokenType::Totp, language.say(msg::token_time_based_totp)),
+        (TokenType::Hmac, language.say(msg::token_counter_based_hotp)),
+        (TokenType::Push, language.say(msg::token_push_notification)),
+        (TokenType::Qr, language.say(msg::token_qr_code_login)),
+        (TokenType::U2f, language.say(msg::token_security_key_u2f)),
         (TokenType::Yubico, "YubiCloud"),
     ];
     let specific = labels.into_iter().find_map(|(known, label)| (known == token_type).then_some(label));

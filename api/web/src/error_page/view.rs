@@ -1,7 +1,7 @@
 //! Renders error pages.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
+use tessera_texts::{Language, msg};
 
 use crate::components::{Note, Tone, button};
 
@@ -61,86 +61,62 @@ impl ErrorPage<'_> {
                 @if !self.detail.is_empty() {
                     p lang="en" { (self.detail) @if self.code != 0 { " " span.code.soft { "ERR" (self.code) } } }
                 }
-                p.soft.small { (language.say("Request ID ", "Anfrage-ID ")) span.code { (self.request_id) } }
+                p.soft.small { (language.say(msg::error_request_id)) span.code { (self.request_id) } }
             }
         }
     }
 
     fn button_label(&self, language: Language) -> &'static str {
         if self.kind == ErrorKind::Timeout {
-            language.say("Check status", "Status prüfen")
+            language.say(msg::error_check_status)
         } else if matches!(self.kind, ErrorKind::Interrupted | ErrorKind::Outage | ErrorKind::Busy) {
-            language.say("Try again", "Erneut versuchen")
+            language.say(msg::error_try_again)
         } else if self.kind == ErrorKind::OtherFactor {
-            language.say("Use another method", "Andere Methode verwenden")
+            language.say(msg::error_use_another_method)
         } else {
-            language.say("Back", "Zurück")
+            language.say(msg::common_back)
         }
     }
 
     pub(crate) const fn title_and_text(&self, language: Language) -> (&'static str, &'static str) {
         match self.kind {
-            ErrorKind::Refused => (language.say("The action failed", "Aktion fehlgeschlagen"), ""),
-            ErrorKind::Forbidden => (
-                language.say("Access denied", "Zugriff verweigert"),
-                language.say(
-                    "Your role or policies do not allow this action.",
-                    "Ihre Rolle oder Ihre Richtlinien erlauben diese Aktion nicht.",
-                ),
-            ),
-            ErrorKind::NotOffered => (language.say("This is not available in self-service", "Das können Sie nicht selbst tun"), language.say("Contact your help desk.", "Ihr Helpdesk hilft weiter.")),
+            ErrorKind::Refused => (language.say(msg::common_action_failed_label), ""),
+            ErrorKind::Forbidden => {
+                (language.say(msg::error_access_denied), language.say(msg::error_role_or_policies_do))
+            }
+            ErrorKind::NotOffered => {
+                (language.say(msg::error_not_available_in_self), language.say(msg::error_contact_help_desk))
+            }
             ErrorKind::OtherFactor => (
-                language.say("This change needs another sign-in method", "Diese Änderung erfordert eine andere Anmeldemethode"),
-                language.say(
-                    "The one that you used does not give access to everything that it affects. If you have no other, contact your help desk.",
-                    "Die verwendete Methode gilt nicht überall, wo sich die Änderung auswirkt. Haben Sie keine andere, hilft Ihr Helpdesk weiter.",
-                ),
+                language.say(msg::error_change_needs_another_sign),
+                language.say(msg::error_one_used_does_not),
             ),
             ErrorKind::Interrupted => (
-                language.say("This step could not be completed", "Dieser Schritt ist fehlgeschlagen"),
-                language.say(
-                    "Try again in a moment. If it keeps failing, contact your help desk.",
-                    "Versuchen Sie es gleich noch einmal. Hilft das nicht, wenden Sie sich an Ihren Helpdesk.",
-                ),
+                language.say(msg::error_step_could_not_completed),
+                language.say(msg::error_try_again_in_moment),
             ),
             ErrorKind::Outage => (
-                language.say("The service is unavailable at the moment", "Der Dienst ist im Moment nicht verfügbar"),
-                language.say(
-                    "Try again in a few minutes. If it keeps failing, contact your help desk.",
-                    "Versuchen Sie es in einigen Minuten erneut. Hilft das nicht, wenden Sie sich an Ihren Helpdesk.",
-                ),
+                language.say(msg::error_service_unavailable_at_moment),
+                language.say(msg::error_try_again_in_few),
             ),
-            ErrorKind::PortalFailure => (
-                language.say("This step could not be completed", "Dieser Schritt ist fehlgeschlagen"),
-                language.say(
-                    "Go back and try again. If it keeps failing, give your help desk the request ID below.",
-                    "Gehen Sie zurück und versuchen Sie es erneut. Hilft das nicht, nennen Sie Ihrem Helpdesk die Anfrage-ID.",
-                ),
-            ),
+            ErrorKind::PortalFailure => {
+                (language.say(msg::error_step_could_not_completed), language.say(msg::error_go_back_and_try))
+            }
             ErrorKind::MethodGone => (
-                language.say("This sign-in method was not found", "Diese Anmeldemethode wurde nicht gefunden"),
-                language.say(
-                    "It was deleted, or its setup was started again. Go back to see your current methods.",
-                    "Sie wurde gelöscht, oder ihre Einrichtung wurde neu begonnen. Gehen Sie zurück zu Ihren aktuellen Methoden.",
-                ),
+                language.say(msg::error_sign_in_method_not),
+                language.say(msg::error_deleted_or_setup_started),
             ),
-            ErrorKind::NotFound => (language.say("Not found", "Nicht gefunden"), ""),
+            ErrorKind::NotFound => (language.say(msg::error_not_found), ""),
             ErrorKind::Timeout => (
-                language.say("The service did not respond in time", "Der Dienst hat nicht rechtzeitig geantwortet"),
-                language.say(
-                    "Your change may still have been applied. Check before you try again.",
-                    "Ihre Änderung wurde möglicherweise trotzdem ausgeführt. Prüfen Sie das, bevor Sie es erneut \
-                     versuchen.",
-                ),
+                language.say(msg::error_service_did_not_respond),
+                language.say(msg::error_change_may_still_been),
             ),
-            ErrorKind::Busy => (
-                language.say("The server is busy", "Der Server ist ausgelastet"),
-                language.say("Try again in a few seconds.", "Versuchen Sie es in einigen Sekunden erneut."),
-            ),
-            ErrorKind::Internal => (
-                language.say("Internal error", "Interner Fehler"),
-                language.say("See the node’s log for details.", "Details finden Sie im Log des Knotens."),
-            ),
+            ErrorKind::Busy => {
+                (language.say(msg::error_server_busy), language.say(msg::error_try_again_in_few_seconds))
+            }
+            ErrorKind::Internal => {
+                (language.say(msg::error_internal_error), language.say(msg::error_see_nodes_log_for))
+            }
         }
     }
 }

@@ -4,6 +4,7 @@ use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
+use tessera_texts::msg;
 
 use super::context::public_page;
 use super::layout::{HOME, PortalPage, Viewer};
@@ -14,15 +15,10 @@ pub(crate) async fn help(call: Call) -> Result<Reply, Failure> {
 }
 
 fn help_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
-    let lead = viewer.say(
-        "After verifying your identity, the help desk can give you a temporary password or a link to set up a new \
-         phone.",
-        "Der Helpdesk prüft Ihre Identität. Danach erhalten Sie ein vorläufiges Passwort oder einen Link für ein \
-         neues Handy.",
-    );
+    let lead = viewer.say(msg::portal_after_verifying_identity_help);
     let body = html! {
         @if let Some(contact) = contact { p.card.form-card { (contact) } }
-        p.block { a.button href=(HOME) { (viewer.say("Back", "Zurück")) } }
+        p.block { a.button href=(HOME) { (viewer.say(msg::common_back)) } }
     };
-    PortalPage::narrow(viewer.say("Your help desk can help", "Ihr Helpdesk hilft weiter"), lead, body)
+    PortalPage::narrow(viewer.say(msg::portal_help_desk_can_help), lead, body)
 }

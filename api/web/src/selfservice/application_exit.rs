@@ -11,6 +11,7 @@ use tessera_core::decide::oidc::sign_in::Progress;
 use tessera_core::decide::selfservice::login_page::LoginPageInfo;
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::secret::SecretText;
+use tessera_texts::msg;
 
 use super::context::public_page;
 use super::layout::{PortalPage, Viewer, helpdesk};
@@ -55,43 +56,24 @@ fn response_form(viewer: Viewer<'_>, address: &str, fields: &[(String, SecretTex
     let form = html! {
         form.block method="post" action=(address) data-submit {
             @for (name, value) in fields { input type="hidden" name=(name) value=(value.expose()); }
-            button.button.main.wide { (viewer.say("Continue", "Weiter")) }
+            button.button.main.wide { (viewer.say(msg::common_continue)) }
         }
     };
-    PortalPage::narrow(viewer.say("Back to the application", "Zurück zur Anwendung"), "", form)
+    PortalPage::narrow(viewer.say(msg::portal_back_application), "", form)
 }
 
 /// Repeats nothing from the request, because anyone can write its text.
 fn invalid_request(viewer: Viewer<'_>, error: RequestError, info: &LoginPageInfo) -> PortalPage {
     let cause = match error {
-        RequestError::UnknownClient => viewer.say(
-            "The client ID is missing, or no application has it.",
-            "Die Client-ID fehlt oder gehört zu keiner Anwendung.",
-        ),
-        RequestError::Disabled => viewer.say("The application is disabled.", "Die Anwendung ist deaktiviert."),
-        RequestError::NoIssuer => viewer.say(
-            "The public URL (selfservice.url) is missing or not valid for OpenID Connect.",
-            "Die öffentliche URL (selfservice.url) fehlt oder ist für OpenID Connect ungültig.",
-        ),
-        RequestError::RedirectUri => viewer.say(
-            "The redirect URI is missing, or is not registered for the application. It must match exactly.",
-            "Die Redirect-URI fehlt oder ist für die Anwendung nicht eingetragen. Sie muss exakt übereinstimmen.",
-        ),
-        RequestError::Malformed => viewer.say("A parameter is repeated or too long.", "Ein Parameter ist doppelt oder zu lang."),
-        RequestError::InvalidHint => viewer.say(
-            "The ID token in id_token_hint is not valid for the application.",
-            "Das ID-Token in id_token_hint gilt nicht für die Anwendung.",
-        ),
-        RequestError::UnknownSession => viewer.say(
-            "No session was ended, because the request has no cookie and its ID token is too old.",
-            "Es wurde keine Sitzung beendet, weil die Anfrage kein Cookie enthält und ihr ID-Token zu alt ist.",
-        ),
+        RequestError::UnknownClient => viewer.say(msg::portal_client_id_missing_or),
+        RequestError::Disabled => viewer.say(msg::portal_application_disabled),
+        RequestError::NoIssuer => viewer.say(msg::portal_public_url_selfservice_url),
+        RequestError::RedirectUri => viewer.say(msg::portal_redirect_uri_missing_or),
+        RequestError::Malformed => viewer.say(msg::portal_parameter_repeated_or_too),
+        RequestError::InvalidHint => viewer.say(msg::portal_id_token_in_id),
+        RequestError::UnknownSession => viewer.say(msg::portal_no_session_ended_because),
     };
-    let lead = viewer.say(
-        "Go back to the application and try again. If that fails, give your help desk this message:",
-        "Kehren Sie zur Anwendung zurück und versuchen Sie es erneut. Hilft das nicht, nennen Sie Ihrem Helpdesk diese Meldung:",
-    );
-    let title =
-        viewer.say("The application’s request was rejected", "Die Anfrage der Anwendung wurde abgelehnt");
+    let lead = viewer.say(msg::portal_go_back_application_and);
+    let title = viewer.say(msg::portal_applications_request_rejected);
     PortalPage::narrow(title, lead, html! { p.problem.after { (cause) } (helpdesk(info)) })
 }

@@ -2,7 +2,6 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::page_request::Area;
 use tessera_api_http::reply::{Reply, see_other, web_page};
 use tessera_api_http::selfservice_cookie::UserCookie;
@@ -10,6 +9,7 @@ use tessera_core::decide::selfservice::account::{Account, OwnToken, ShowAccount}
 use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
 use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
+use tessera_texts::Language;
 
 use super::form_error::FormError;
 use super::layout::{HOME, Navigation, PortalLayout, PortalPage, Viewer};

@@ -4,13 +4,13 @@ use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_api_http::say;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{SessionStage, TokenType};
+use tessera_texts::{msg, say};
 
 use super::context::{self, PortalContext, public_page};
 use super::layout::{PortalPage, Viewer};
@@ -75,13 +75,7 @@ pub(crate) async fn ready_page(call: Call) -> Result<Reply, Failure> {
     let instructions = portal.instructions(&call).await?;
     let (account, viewer) = (&portal.account, portal.viewer());
     let has_codes = account.tokens.iter().any(|token| token.token_type == TokenType::Tan);
-    let again = (
-        viewer.say("Get new recovery codes", "Neue Notfallcodes erzeugen"),
-        viewer.say(
-            "If you have not saved them. The earlier ones stop working.",
-            "Falls Sie sie nicht notiert haben. Die bisherigen werden ungültig.",
-        ),
-    );
+    let again = (viewer.say(msg::portal_get_new_recovery_codes), viewer.say(msg::portal_if_not_saved_them));
     let sign_in = if account.user.is_administrator() { "/manage/login" } else { "/selfservice/login" };
     let next_steps = html! {
         (instructions)
@@ -89,7 +83,7 @@ pub(crate) async fn ready_page(call: Call) -> Result<Reply, Failure> {
         @if has_codes && account.may_add(TokenType::Tan) {
             div.block { ul.offers { (viewer.menu_item("/selfservice/new/tan", Some("begin"), Icon::Lines, again)) } }
         }
-        p.else { a href=(sign_in) { (viewer.say("Go to the sign-in page", "Zur Anmeldeseite")) } }
+        p.else { a href=(sign_in) { (viewer.say(msg::portal_go_sign_in_page)) } }
     };
     Ok(portal.page(&call, &ready_view(portal.viewer(), next_steps)))
 }
@@ -97,28 +91,20 @@ pub(crate) async fn ready_page(call: Call) -> Result<Reply, Failure> {
 /// Renders the landing page of an enrollment link. The user must click to redeem the link, because mail scanners open
 /// links automatically.
 fn enrollment_link_page(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPage {
-    let lead = say!(
-        viewer.language,
-        "This link is for the account {login} and sets up one sign-in method. Have your phone or security key ready.",
-        "Mit diesem Link richten Sie eine Anmeldemethode für das Konto {login} ein. Halten Sie Ihr Handy oder Ihren Sicherheitsschlüssel bereit."
-    );
-    let content = html! { (hidden_input("key", key)) button.button.main.wide { (viewer.say("Get started", "Beginnen")) } };
-    let title = viewer.say("Set up your sign-in method", "Richten Sie Ihre Anmeldung ein");
+    let lead = say!(viewer.language, portal_link_for_account_login, login);
+    let content = html! { (hidden_input("key", key)) button.button.main.wide { (viewer.say(msg::portal_get_started)) } };
+    let title = viewer.say(msg::portal_set_up_sign_in);
     PortalPage::narrow(title, &lead, viewer.form("/selfservice/link", "follow", "card form-card", &content))
 }
 
 /// Renders the page for a used, expired or invalid link.
 fn invalid_link_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
-    let lead = viewer.say(
-        "The link has expired or has already been used. Ask your help desk for a new one, and let them know if you \
-         did not use it yourself.",
-        "Der Link ist abgelaufen oder wurde bereits verwendet. Bitten Sie Ihren Helpdesk um einen neuen. Falls Sie den Link nicht selbst verwendet haben, weisen Sie darauf hin.",
-    );
+    let lead = viewer.say(msg::portal_link_expired_or_already);
     let body = html! { @if let Some(contact) = contact { p.card.form-card { (contact) } } };
-    PortalPage::narrow(viewer.say("This link is no longer valid", "Dieser Link gilt nicht mehr"), lead, body)
+    PortalPage::narrow(viewer.say(msg::portal_link_no_longer_valid), lead, body)
 }
 
 fn ready_view(viewer: Viewer<'_>, next_steps: Html) -> PortalPage {
-    let lead = viewer.say("Your sign-in method is ready to use.", "Ihre Anmeldemethode ist einsatzbereit.");
-    PortalPage::narrow(viewer.say("You are all set", "Alles ist eingerichtet"), lead, next_steps)
+    let lead = viewer.say(msg::portal_sign_in_method_ready);
+    PortalPage::narrow(viewer.say(msg::portal_all_set), lead, next_steps)
 }

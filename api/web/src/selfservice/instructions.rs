@@ -3,13 +3,12 @@
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::dry_run::{Acceptance, Outcome, Rejection};
 use tessera_core::decide::selfservice::instructions::ShowInstructions;
 use tessera_core::record::{FirstFactor, TokenType};
 use tessera_core::user::ApplicationName;
+use tessera_texts::{Language, msg, say};
 
 use super::context::PortalContext;
 use crate::components::Icon;
@@ -30,7 +29,7 @@ impl PortalContext {
         Ok(html! {
             @if !applications.is_empty() {
                 section.block {
-                    h2 { (self.language.say("How to sign in", "So melden Sie sich an")) }
+                    h2 { (self.language.say(msg::portal_how_sign_in)) }
                     ul.card {
                         @for entry in applications.iter().filter_map(describe) { (entry) }
                     }
@@ -42,13 +41,8 @@ impl PortalContext {
     pub(super) fn recovery_code_offer(&self) -> Html {
         let (account, viewer) = (&self.account, self.viewer());
         let has_codes = account.tokens.iter().any(|token| token.token_type == TokenType::Tan);
-        let label = (
-            viewer.say("Get recovery codes", "Notfallcodes erzeugen"),
-            viewer.say(
-                "Each replaces your phone for one sign-in",
-                "Jeder ersetzt Ihr Handy bei einer Anmeldung",
-            ),
-        );
+        let label =
+            (viewer.say(msg::portal_get_recovery_codes), viewer.say(msg::portal_each_replaces_phone_for));
         html! {
             @if !has_codes && !account.tokens.is_empty() && account.may_add(TokenType::Tan) {
                 div.block { ul.offers { (viewer.menu_item(&self.flow.url("new/tan"), Some("begin"), Icon::Lines, label)) } }
@@ -58,30 +52,20 @@ impl PortalContext {
 }
 
 fn describe(language: Language, outcome: &Outcome, instructions: &str) -> String {
-    let (english, german) = match outcome {
+    let text = match outcome {
         Outcome::Accepted(_) | Outcome::Forwarded if !instructions.is_empty() => {
             return instructions.to_owned();
         }
         Outcome::Accepted(acceptance) => return factors(language, acceptance),
-        Outcome::Forwarded => ("Keep signing in as before.", "Melden Sie sich weiter wie bisher an."),
-        Outcome::Unknown(FailureReason::RadiusPushRequired | FailureReason::RadiusPapRequired) => (
-            "This login needs push approval on your phone. If no request arrives, contact your help desk.",
-            "Diese Anmeldung bestätigen Sie per Push. Kommt keine Anfrage an, wenden Sie sich an Ihren Helpdesk.",
-        ),
-        Outcome::Unknown(_) => (
-            "Your access cannot be checked right now. Try again later.",
-            "Ihr Zugang lässt sich gerade nicht prüfen. Versuchen Sie es später erneut.",
-        ),
-        Outcome::Rejected(Rejection::Reason(FailureReason::TokenHasNoPin)) => (
-            "You need a PIN here. Set one in this portal, or ask your help desk.",
-            "Hier benötigen Sie eine PIN. Legen Sie sie in diesem Portal fest, oder fragen Sie Ihren Helpdesk.",
-        ),
-        Outcome::Rejected(_) => (
-            "None of your sign-in methods works here. Add another, or ask your help desk.",
-            "Hier funktioniert keine Ihrer Anmeldemethoden. Fügen Sie eine weitere hinzu, oder fragen Sie Ihren Helpdesk.",
-        ),
+        Outcome::Forwarded => msg::portal_keep_signing_in_as,
+        Outcome::Unknown(FailureReason::RadiusPushRequired | FailureReason::RadiusPapRequired) => {
+            msg::portal_login_needs_push_approval
+        }
+        Outcome::Unknown(_) => msg::portal_access_cannot_checked_right,
+        Outcome::Rejected(Rejection::Reason(FailureReason::TokenHasNoPin)) => msg::portal_need_pin_here_set,
+        Outcome::Rejected(_) => msg::portal_none_sign_in_methods_works,
     };
-    language.say(english, german).to_owned()
+    language.say(text).to_owned()
 }
 
 /// Names the factors, but not where to type them, because Tessera cannot know the client's form.
@@ -89,26 +73,24 @@ fn factors(language: Language, acceptance: &Acceptance) -> String {
     use TokenType::{Email, Fido2, Ocra2, Push, Qr, Sms, Tan, U2f, Voice};
 
     let first = match acceptance.first_factor {
-        Some(FirstFactor::Password) => language.say("your password", "Ihr Passwort"),
-        Some(FirstFactor::Pin) => language.say("your PIN", "Ihre PIN"),
+        Some(FirstFactor::Password) => language.say(msg::portal_password),
+        Some(FirstFactor::Pin) => language.say(msg::portal_pin),
         None if acceptance.factors == 2 => {
-            return say!(language, "Sign in with your passkey.", "Melden Sie sich mit Ihrem Passkey an.");
+            return say!(language, portal_sign_in_with_passkey);
         }
-        Some(FirstFactor::Application) | None => {
-            language.say("your usual sign-in", "Ihre gewohnte Anmeldung")
-        }
+        Some(FirstFactor::Application) | None => language.say(msg::portal_usual_sign_in),
     };
     // Recovery codes are named only if nothing else works.
     let second = match acceptance.methods.iter().min_by_key(|method| **method == Tan) {
-        None => return say!(language, "Use {first}.", "Verwenden Sie {first}."),
-        Some(Push) => language.say("the approval on your phone", "die Bestätigung auf Ihrem Handy"),
-        Some(Fido2 | U2f) => language.say("your passkey", "Ihren Passkey"),
-        Some(Qr | Ocra2) => language.say("the answer from your app", "die Antwort Ihrer App"),
-        Some(Sms | Email | Voice) => language.say("the code that you receive", "den Code, den Sie erhalten"),
-        Some(Tan) => language.say("a recovery code", "einen Notfallcode"),
-        Some(_) => language.say("the code from your app or token", "den Code aus Ihrer App oder Ihrem Token"),
+        None => return say!(language, portal_use_first, first),
+        Some(Push) => language.say(msg::portal_approval_on_phone),
+        Some(Fido2 | U2f) => language.say(msg::portal_passkey),
+        Some(Qr | Ocra2) => language.say(msg::portal_answer_from_app),
+        Some(Sms | Email | Voice) => language.say(msg::portal_code_receive),
+        Some(Tan) => language.say(msg::portal_recovery_code),
+        Some(_) => language.say(msg::portal_code_from_app_or),
     };
-    say!(language, "Use {first} and {second}.", "Verwenden Sie {first} und {second}.")
+    say!(language, portal_use_first_and_second, first, second)
 }
 
 #[cfg(test)]
@@ -132,10 +114,10 @@ mod tests {
                 factors: 2,
                 rule: None,
             });
-            assert_eq!(describe(Language::English, &accepted, ""), expected);
-            assert_eq!(describe(Language::English, &accepted, "Use both fields."), "Use both fields.");
+            assert_eq!(describe(Language::En, &accepted, ""), expected);
+            assert_eq!(describe(Language::En, &accepted, "Use both fields."), "Use both fields.");
         }
         let rejected = Outcome::Rejected(Rejection::Reason(FailureReason::TokenHasNoPin));
-        assert!(describe(Language::English, &rejected, "Use both fields.").starts_with("You need a PIN"));
+        assert!(describe(Language::En, &rejected, "Use both fields.").starts_with("You need a PIN"));
     }
 }

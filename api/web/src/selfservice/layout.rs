@@ -2,13 +2,14 @@
 
 use maud::{Html, html};
 use tessera_api_http::call::Call;
-use tessera_api_http::language::Language;
 use tessera_core::decide::selfservice::login_page::LoginPageInfo;
+use tessera_texts::{Label, Language, msg};
 
 use crate::brand::Brand;
 use crate::components::timestamp::zone_note;
 use crate::components::{Form, Icon, hidden_input};
 use crate::flow::{Flow, oidc_url};
+use crate::language::other_languages;
 use crate::layout::document;
 
 pub(crate) const HOME: &str = "/selfservice/";
@@ -26,8 +27,8 @@ impl<'a> Viewer<'a> {
         Self { language: call.page_request.language, csrf: "", flow }
     }
 
-    pub(crate) const fn say(self, english: &'static str, german: &'static str) -> &'static str {
-        self.language.say(english, german)
+    pub(crate) const fn say(self, text: Label) -> &'static str {
+        self.language.say(text)
     }
 
     pub(crate) fn form(self, address: &str, action_name: &str, class: &str, content: &Html) -> Html {
@@ -43,7 +44,7 @@ impl<'a> Viewer<'a> {
     pub(crate) fn other_method_link(self) -> Html {
         html! {
             @if let Flow::Setup(request) = self.flow {
-                p.else { a href=(oidc_url("confirm", request)) { (self.say("Choose another method", "Andere Methode wählen")) } }
+                p.else { a href=(oidc_url("confirm", request)) { (self.say(msg::portal_choose_another_method)) } }
             }
         }
     }
@@ -129,15 +130,15 @@ impl PortalLayout<'_> {
         let body = html! {
             header {
                 a.brand href=[is_portal.then_some(HOME)] { (self.brand.logo()) (self.site) }
-                @if is_portal { a.button.round href="/selfservice/help" target=[is_secret.then_some("_blank")] aria-label=(viewer.say("Help", "Hilfe")) { (Icon::Question) } }
-                @if is_portal && !viewer.csrf.is_empty() { (viewer.button("/selfservice/logout", "leave", "", viewer.say("Sign out", "Abmelden"))) }
+                @if is_portal { a.button.round href="/selfservice/help" target=[is_secret.then_some("_blank")] aria-label=(viewer.say(msg::portal_help)) { (Icon::Question) } }
+                @if is_portal && !viewer.csrf.is_empty() { (viewer.button("/selfservice/logout", "leave", "", viewer.say(msg::common_sign_out))) }
             }
             main #main tabindex="-1" {
                 (self.brand.banner())
                 div.narrow[content.layout == Layout::Narrow] {
                     @if let Some(text) = flash_message(viewer, self.flash) { p.note.good.done role="status" { (Icon::Check) span { (text) } } }
                     @if self.is_signed_in && content.layout != Layout::Home {
-                        p.back { a href=(HOME) { (Icon::Left) (viewer.say("Your sign-in methods", "Übersicht")) } }
+                        p.back { a href=(HOME) { (Icon::Left) (viewer.say(msg::portal_sign_in_methods_label)) } }
                     }
                     h1 { (content.title) }
                     @if !content.intro.is_empty() { p.lead { (content.intro) } }
@@ -150,19 +151,16 @@ impl PortalLayout<'_> {
     }
 
     fn footer(&self, viewer: Viewer<'_>, is_secret: bool) -> Html {
-        let other = if viewer.language == Language::English { Language::German } else { Language::English };
         let action =
             if self.navigation == Navigation::Oidc { "/oidc/language" } else { "/selfservice/language" };
         let links = [
-            (self.privacy, viewer.say("Privacy", "Datenschutz")),
-            (self.legal_notice, viewer.say("Legal notice", "Impressum")),
+            (self.privacy, viewer.say(msg::portal_privacy)),
+            (self.legal_notice, viewer.say(msg::portal_legal_notice)),
         ];
         html! {
             footer {
                 @if !is_secret {
-                    form method="post" action=(action) {
-                        button.plain.link name="language" value=(other.code()) lang=(other.code()) { (other.name()) }
-                    }
+                    form method="post" action=(action) { (other_languages(viewer.language, "plain link")) }
                 }
                 @for (address, name) in links { @if let Some(address) = address { a href=(address) target=[is_secret.then_some("_blank")] { (name) } } }
                 @if self.is_signed_in { (zone_note(viewer.language, &self.zone)) }
@@ -174,34 +172,23 @@ impl PortalLayout<'_> {
 
 fn flash_message(viewer: Viewer<'_>, completed_action: &str) -> Option<&'static str> {
     Some(match completed_action {
-        "add" => viewer.say(
-            "Setup complete. You can now sign in with this method.",
-            "Eingerichtet. Sie können sich jetzt damit anmelden.",
-        ),
-        "try" => viewer.say("Test successful.", "Test erfolgreich."),
-        "disable" => viewer.say("Sign-in method disabled.", "Methode deaktiviert."),
-        "enable" => viewer.say("Sign-in method enabled.", "Methode aktiviert."),
-        "reset" => viewer.say("Sign-in method unlocked.", "Methode entsperrt."),
-        "delete" => viewer.say("Sign-in method deleted.", "Methode gelöscht."),
-        "unassign" => viewer.say("Sign-in method unassigned.", "Zuweisung aufgehoben."),
-        "rename" => viewer.say("Name saved.", "Name gespeichert."),
-        "pin" => viewer.say("Your PIN has been changed.", "Ihre neue PIN gilt ab sofort."),
-        "resync" => viewer.say(
-            "Your codes are back in sync. Use the next code to sign in.",
-            "Ihre Codes sind wieder synchron. Verwenden Sie den nächsten Code.",
-        ),
-        "leave" => viewer.say("You are signed out.", "Sie sind abgemeldet."),
+        "add" => viewer.say(msg::portal_setup_complete_can_now),
+        "try" => viewer.say(msg::portal_test_successful),
+        "disable" => viewer.say(msg::portal_sign_in_method_disabled_sentence),
+        "enable" => viewer.say(msg::portal_sign_in_method_enabled_sentence),
+        "reset" => viewer.say(msg::portal_sign_in_method_unlocked_sentence),
+        "delete" => viewer.say(msg::portal_sign_in_method_deleted),
+        "unassign" => viewer.say(msg::portal_sign_in_method_unassigned),
+        "rename" => viewer.say(msg::portal_name_saved),
+        "pin" => viewer.say(msg::portal_pin_been_changed),
+        "resync" => viewer.say(msg::portal_codes_back_in_sync),
+        "leave" => viewer.say(msg::portal_signed_out),
         _ => return None,
     })
 }
 
 pub(crate) fn invitation_note(viewer: Viewer<'_>) -> Html {
-    let text = viewer.say(
-        "You have an open invitation. Open its link to set up your sign-in method, then sign in again. If you cannot find \
-         the email, ask your help desk for a new one.",
-        "Sie haben eine offene Einladung. Richten Sie über deren Link Ihre Anmeldemethode ein und melden Sie sich dann erneut \
-         an. Falls Sie die E-Mail nicht finden, bitten Sie Ihren Helpdesk um eine neue.",
-    );
+    let text = viewer.say(msg::portal_open_invitation_open_link);
     html! { p.note role="status" { (Icon::Envelope) span { (text) } } }
 }
 

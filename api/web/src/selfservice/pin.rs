@@ -1,8 +1,8 @@
 //! Renders PIN requirements and the form for changing the PIN.
 
 use maud::{Html, html};
-use tessera_api_http::say;
 use tessera_core::decide::selfservice::pin_rule::PinRule;
+use tessera_texts::{msg, say};
 
 use super::form_error::{FormError, error_note};
 use super::layout::{PortalPage, Viewer};
@@ -13,39 +13,29 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
     let length = match (rule.min_length, rule.max_length) {
         (0 | 1, None) => String::new(),
         (0 | 1, Some(max)) => {
-            say!(language, " At most {max} characters.", " Höchstens {max} Zeichen.")
+            say!(language, portal_at_most_max_characters, max)
         }
-        (min, None) => say!(language, " At least {min} characters.", " Mindestens {min} Zeichen."),
-        (min, Some(max)) if min == max => say!(language, " {max} characters.", " {max} Zeichen."),
+        (min, None) => say!(language, portal_at_least_min_characters, min),
+        (min, Some(max)) if min == max => say!(language, portal_max_characters, max),
         (min, Some(max)) => {
-            say!(language, " {min} to {max} characters.", " {min} bis {max} Zeichen.")
+            say!(language, portal_min_max_characters, min, max)
         }
     };
     let name = |group| match group {
-        'c' => viewer.say("letters", "Buchstaben"),
-        'n' => viewer.say("digits", "Ziffern"),
-        's' => viewer.say("symbols such as ! ? #", "Zeichen wie ! ? #"),
-        _ => viewer.say("characters such as ä or -", "Zeichen wie ä oder -"),
+        'c' => viewer.say(msg::portal_letters),
+        'n' => viewer.say(msg::portal_digits),
+        's' => viewer.say(msg::portal_symbols_such_as),
+        _ => viewer.say(msg::portal_characters_such_as_or),
     };
     let conjunction =
-        if rule.requires_all_classes { viewer.say(" and ", " und ") } else { viewer.say(" or ", " oder ") };
+        if rule.requires_all_classes { viewer.say(msg::common_and) } else { viewer.say(msg::common_or) };
     let groups = rule.character_classes.chars().map(name).collect::<Vec<_>>().join(conjunction);
     let contents = match rule.forbids_other_character_classes {
         _ if groups.is_empty() => String::new(),
-        true => say!(
-            language,
-            " Must contain {groups}, and nothing else.",
-            " Muss {groups} enthalten und nichts anderes."
-        ),
-        false => say!(language, " Must contain {groups}.", " Muss {groups} enthalten."),
+        true => say!(language, portal_must_contain_groups_and, groups),
+        false => say!(language, portal_must_contain_groups, groups),
     };
-    format!(
-        "{}{length}{contents}",
-        viewer.say(
-            "You need it wherever a sign-in asks for your PIN.",
-            "Sie benötigen sie, wo eine Anmeldung Ihre PIN verlangt."
-        )
-    )
+    format!("{}{length}{contents}", viewer.say(msg::portal_need_wherever_sign_in))
 }
 
 pub(crate) fn pin_input_field(rule: &PinRule, viewer: Viewer<'_>, label: &str, has_focus: bool) -> Html {
@@ -61,14 +51,13 @@ pub(crate) fn render(rule: &PinRule, viewer: Viewer<'_>, problem: Option<&FormEr
         html! { input.input #again type="password" name="again" autocomplete="new-password" required; };
     let content = html! {
         (error_note(viewer, problem))
-        (pin_input_field(rule, viewer, viewer.say("New PIN", "Neue PIN"), true))
-        (field("again", viewer.say("Confirm PIN", "PIN wiederholen"), "", None, &again))
-        button.button.main.wide { (viewer.say("Save", "Speichern")) }
+        (pin_input_field(rule, viewer, viewer.say(msg::common_new_pin), true))
+        (field("again", viewer.say(msg::portal_confirm_pin), "", None, &again))
+        button.button.main.wide { (viewer.say(msg::common_save)) }
     };
-    let lead = viewer
-        .say("The PIN applies to all your sign-in methods.", "Die PIN gilt für alle Ihre Anmeldemethoden.");
+    let lead = viewer.say(msg::portal_pin_applies_all_sign);
     PortalPage::narrow(
-        viewer.say("Change your PIN", "PIN ändern"),
+        viewer.say(msg::portal_change_pin),
         lead,
         viewer.form("/selfservice/pin", "pin", "card form-card", &content),
     )

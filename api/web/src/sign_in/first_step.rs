@@ -8,7 +8,6 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::Area;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, web_page};
-use tessera_api_http::say;
 use tessera_api_http::selfservice_cookie::UserCookie;
 use tessera_core::decide::admin_sign_in::{AdminPasskeySignIn, passkey_challenge};
 use tessera_core::decide::admins::session::{AdminLogin, AdminLoginResult, ExplainedAdminLogin};
@@ -23,6 +22,7 @@ use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::user::RealmName;
+use tessera_texts::{msg, say};
 
 use super::finish::start_admin_session;
 use super::second_step;
@@ -243,7 +243,7 @@ async fn form(call: &Call, flow: &Flow, error: Option<&FormError>) -> Result<Rep
                 Some(request) => call.run_as_action(ADMIN_AUDIT_ACTION, request).await.ok(),
                 None => None,
             };
-            let title = language.say("Administration", "Verwaltung").to_owned();
+            let title = language.say(msg::sign_in_administration).to_owned();
             (LoginPageInfo { passkey, ..LoginPageInfo::default() }, Some(title), next.as_str())
         }
     };
@@ -264,7 +264,7 @@ fn application_form(call: &Call, flow: &Flow, sign_in: &SignInPage, error: Optio
         let content = SignInView { viewer, sign_in }.continue_as(login);
         return web_page(portal_layout(call, &sign_in.login_page).page(viewer, &content));
     }
-    let title = say!(viewer.language, "Sign in to {name}", "Bei {name} anmelden");
+    let title = say!(viewer.language, sign_in_sign_in_name, name);
     let login = sign_in.login_hint.as_deref().unwrap_or_default();
     render(
         call,
@@ -313,15 +313,11 @@ fn still_signed_in(call: &Call, viewer: Viewer<'_>) -> Html {
     let login = viewer.language.list(&logins);
     let (csrf, address) =
         (&call.sign_out_token().unwrap_or_default(), format!("{}logout", call.page_request.area.prefix()));
-    let text = say!(
-        viewer.language,
-        "This browser is signed in as {login}.",
-        "Dieser Browser ist als {login} angemeldet."
-    );
+    let text = say!(viewer.language, sign_in_browser_signed_in_as, login);
     html! {
         div.block {
             p.soft { (text) }
-            (Viewer { csrf, ..viewer }.button(&address, "leave", "", viewer.say("Sign out", "Abmelden")))
+            (Viewer { csrf, ..viewer }.button(&address, "leave", "", viewer.say(msg::common_sign_out)))
         }
     }
 }

@@ -11,6 +11,7 @@ use tessera_core::decide::oidc::sign_in::Progress;
 use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
 use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
+use tessera_texts::msg;
 
 use super::finish::promote_proof;
 use super::methods::{has_method, mfa_step};
@@ -126,7 +127,7 @@ pub(super) async fn page(
         Flow::Oidc(request) => return application_page(call, request, &portal, &step).await,
         Flow::Portal => step.portal_links(viewer, portal.may_resync()),
         Flow::Setup(request) => {
-            html! { li { a href=(oidc_url("confirm", request)) { (viewer.say("Back", "Zurück")) } } }
+            html! { li { a href=(oidc_url("confirm", request)) { (viewer.say(msg::common_back)) } } }
         }
         Flow::Admin { .. } => html! {},
     };

@@ -2,8 +2,8 @@
 
 use maud::{Html, html};
 use serde_json::json;
-use tessera_api_http::say;
 use tessera_core::decide::login::passkey::PasskeyChallenge;
+use tessera_texts::{msg, say};
 
 use crate::components::form::dropdown;
 use crate::components::{Icon, field, hidden_input};
@@ -39,37 +39,34 @@ impl PasswordStep<'_> {
             div.card.form-card {
                 form.question method="post" action=(address) {
                     (error_note(viewer, self.error)) (hidden_input("next", self.next))
-                    (field("username", viewer.say("Username", "Benutzername"), "", None, &html! {
+                    (field("username", viewer.say(msg::common_username), "", None, &html! {
                         input.input #username type="text" name="username" value=(self.login) autocomplete="username webauthn"
                             autocapitalize="none" spellcheck="false" required autofocus[self.login.is_empty()];
                     }))
-                    (field("password", viewer.say("Password", "Passwort"), "", None, &html! {
+                    (field("password", viewer.say(msg::common_password), "", None, &html! {
                         input.input #password type="password" name="password" autocomplete="current-password" required autofocus[!self.login.is_empty()];
                     }))
                     @if self.has_code_field {
-                        (field("otp", "Code", viewer.say("Leave empty to use another method.", "Leer lassen, um eine andere Methode zu verwenden."), None,
+                        (field("otp", "Code", viewer.say(msg::sign_in_leave_empty_use_another), None,
                             &html! { input.input #otp name="otp" autocomplete="one-time-code" aria-describedby="otp-help"; }))
                     }
-                    @if realms.len() > 1 { (field("realm", viewer.say("Realm", "Bereich"), "", None, &dropdown("realm", &realms, self.realm))) }
-                    button.button.main.wide { (viewer.say("Sign in", "Anmelden")) }
+                    @if realms.len() > 1 { (field("realm", viewer.say(msg::sign_in_realm), "", None, &dropdown("realm", &realms, self.realm))) }
+                    button.button.main.wide { (viewer.say(msg::sign_in_sign_in)) }
                 }
                 @if let Some((request, transaction)) = passkey {
-                    p.or { span { (viewer.say("or", "oder")) } }
+                    p.or { span { (viewer.say(msg::sign_in_or)) } }
                     form.question method="post" action=(address) data-sign=(request) data-anybody {
                         (hidden_input("next", self.next)) (hidden_input("transaction", transaction)) (hidden_input("otp", "")) (passkey_errors(viewer))
-                        button.button.wide { (Icon::Fingerprint) (viewer.say("Use my passkey", "Passkey verwenden")) }
+                        button.button.wide { (Icon::Fingerprint) (viewer.say(msg::common_use_my_passkey)) }
                     }
                 }
             }
             @if self.links_to_portal {
-                p.else.to-portal { a href=(HOME) { (viewer.say("Not an administrator? Go to the self-service portal", "Kein Administrator? Zum Self-Service-Portal")) } }
+                p.else.to-portal { a href=(HOME) { (viewer.say(msg::sign_in_not_administrator_go_self)) } }
             }
         };
-        let lead = viewer.say(
-            "Set up and manage your sign-in methods.",
-            "Hier richten Sie Ihre Anmeldemethoden ein und verwalten sie.",
-        );
-        PortalPage::narrow(viewer.say("Sign in", "Anmelden"), lead, body)
+        let lead = viewer.say(msg::sign_in_set_up_and_manage);
+        PortalPage::narrow(viewer.say(msg::sign_in_sign_in), lead, body)
     }
 }
 
@@ -95,22 +92,17 @@ impl MfaStep<'_> {
     }
 
     pub(super) fn lock_note(&self, viewer: Viewer<'_>) -> Html {
-        let text = self.minutes_locked.map(|minutes| {
-            say!(
-                viewer.language,
-                "A sign-in method is locked after too many wrong codes. You can use it again in {minutes} min.",
-                "Eine Anmeldemethode ist nach zu vielen falschen Codes gesperrt. In {minutes} Min. können Sie sie wieder verwenden."
-            )
-        });
+        let text =
+            self.minutes_locked.map(|minutes| say!(viewer.language, sign_in_sign_in_method_locked, minutes));
         html! { @if let Some(text) = text { p.note.warn role="status" { (Icon::Warning) span { (text) } } } }
     }
 
     pub(super) fn portal_links(&self, viewer: Viewer<'_>, may_resync: bool) -> Html {
         html! {
-            @if may_resync { li { a href="/selfservice/refused" { (viewer.say("My codes don’t work", "Meine Codes werden abgelehnt")) } } }
+            @if may_resync { li { a href="/selfservice/refused" { (viewer.say(msg::common_my_codes_dont_work)) } } }
             li { a href="/selfservice/help" {
-                @if self.has_method() { (viewer.say("I can’t use any of these", "Ich habe nichts davon bei mir")) }
-                @else { (viewer.say("Contact the help desk", "Helpdesk kontaktieren")) }
+                @if self.has_method() { (viewer.say(msg::common_i_cant_use_any)) }
+                @else { (viewer.say(msg::sign_in_contact_help_desk)) }
             } }
         }
     }
@@ -119,23 +111,9 @@ impl MfaStep<'_> {
     pub(super) fn render(&self, viewer: Viewer<'_>, links: &Html) -> PortalPage {
         let name = self.name;
         let lead = match self.is_step_up {
-            true => viewer
-                .say(
-                    "This change requires your second factor.",
-                    "Für diese Änderung ist Ihr zweiter Faktor nötig.",
-                )
-                .to_owned(),
-            false if !self.has_method() => viewer
-                .say(
-                    "Password accepted, but you also need a sign-in method that works.",
-                    "Das Passwort stimmt, aber Sie brauchen zusätzlich eine nutzbare Anmeldemethode.",
-                )
-                .to_owned(),
-            false => say!(
-                viewer.language,
-                "Password accepted. One more step, {name}.",
-                "Das Passwort stimmt. Noch ein Schritt."
-            ),
+            true => viewer.say(msg::sign_in_change_requires_second_factor).to_owned(),
+            false if !self.has_method() => viewer.say(msg::sign_in_password_accepted_but_also).to_owned(),
+            false => say!(viewer.language, sign_in_password_accepted_one_more, name),
         };
         let method_button = |method: &TokenCard, class: &str| {
             viewer.form(
@@ -151,11 +129,11 @@ impl MfaStep<'_> {
                 (self.lock_note(viewer))
                 @if let Some(method) = &self.preferred_token { (method_button(method, "button main wide")) }
                 @match (&self.preferred_token, &self.factor_form) {
-                    (Some(_), Some(prompt)) => { p.or { span { (viewer.say("or", "oder")) } } (prompt.render(viewer, "")) }
+                    (Some(_), Some(prompt)) => { p.or { span { (viewer.say(msg::sign_in_or)) } } (prompt.render(viewer, "")) }
                     (None, Some(prompt)) => (prompt.render(viewer, "main")),
                     (Some(_), None) => {}
                     (None, None) if self.has_invitation => (invitation_note(viewer)),
-                    (None, None) => p { (viewer.say("None of your sign-in methods is available.", "Keine Ihrer Anmeldemethoden ist verfügbar.")) },
+                    (None, None) => p { (viewer.say(msg::sign_in_none_sign_in_methods)) },
                 }
             }
             ul.else {
@@ -163,10 +141,6 @@ impl MfaStep<'_> {
                 (links)
             }
         };
-        PortalPage::narrow(
-            viewer.say("Verify your identity", "Bestätigen Sie, dass Sie es sind"),
-            &lead,
-            body,
-        )
+        PortalPage::narrow(viewer.say(msg::sign_in_verify_identity), &lead, body)
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! As in LinOTP, incomplete settings can be stored. If a required field is missing, tests and deliveries fail.
 
+use tessera_texts::msg;
+
 use super::FieldType::{Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
 use super::{Field, Role, by_role};
 use crate::message::provider_class::ProviderClass;
@@ -48,116 +50,117 @@ pub fn supported_fields(class: ProviderClass) -> impl Iterator<Item = &'static F
     fields(class).iter().chain(unlisted)
 }
 
-const URL: Field = Field::new("URL", Text, "Gateway URL")
+const URL: Field = Field::new("URL", Text, msg::field_gateway_url)
     .required()
     .role(Role::Server)
-    .help("For example https://sms.example.com/send")
+    .help(msg::field_for_example_https_sms)
     .details(
         "Credentials in the URL are percent-decoded, so write `%` as `%25`. Only redirects that \
          preserve the message are followed: 307, 308, and those of a GET request that keep its \
          parameters.",
     );
-const USERNAME: Field = Field::new("USERNAME", Text, "Username")
+const USERNAME: Field = Field::new("USERNAME", Text, msg::common_username)
     .role(Role::Account)
-    .help("Leave empty if the server requires no login.");
-const PASSWORD: Field = Field::new("PASSWORD", Secret, "Password").role(Role::Password);
-const HEADERS: Field = Field::new("HEADERS", Mapping, "HTTP headers").advanced();
-const PROXY: Field = Field::new("PROXY", Text, "Proxy")
+    .help(msg::field_leave_empty_if_server);
+const PASSWORD: Field = Field::new("PASSWORD", Secret, msg::common_password).role(Role::Password);
+const HEADERS: Field = Field::new("HEADERS", Mapping, msg::field_http_headers).advanced();
+const PROXY: Field = Field::new("PROXY", Text, msg::field_proxy)
     .mark_as_destination()
     .advanced()
     .details("For example `http://proxy.example.com:3128`. See [outbound HTTP](outbound.md).");
-pub const DEFAULT_COUNTRY_CODE: Field = Field::new("DEFAULT_COUNTRY_CODE", Text, "Default country code")
-    .advanced()
-    .help("Converts national numbers to international ones. For example +49")
-    .details("See [phone numbers](phone-numbers.md).");
-const MSISDN: Field =
-    Field::new("MSISDN", Switch, "Remove spaces and punctuation from phone numbers").advanced();
-const SUPPRESS_PREFIX_FIELD: Field =
-    Field::new("SUPPRESS_PREFIX", Text, "Prefix to remove from phone numbers")
+pub const DEFAULT_COUNTRY_CODE: Field =
+    Field::new("DEFAULT_COUNTRY_CODE", Text, msg::field_default_country_code)
         .advanced()
-        .help("For example +49");
-const CA: Field = Field::new("SERVER_CERTIFICATE", Multiline, "CA certificate")
+        .help(msg::field_converts_national_numbers_international)
+        .details("See [phone numbers](phone-numbers.md).");
+const MSISDN: Field = Field::new("MSISDN", Switch, msg::field_remove_spaces_and_punctuation).advanced();
+const SUPPRESS_PREFIX_FIELD: Field = Field::new("SUPPRESS_PREFIX", Text, msg::field_prefix_remove_from_phone)
+    .advanced()
+    .help(msg::field_for_example_49);
+const CA: Field = Field::new("SERVER_CERTIFICATE", Multiline, msg::common_ca_certificate)
     .advanced()
     .role(Role::CaCertificate)
-    .help("PEM format. If empty, each node uses its system trust store.")
+    .help(msg::field_pem_format_if_empty)
     .details(
         "If set, only this CA is trusted. The value `false` turns off all checks, so anyone on the \
          network path can read codes and credentials.",
     );
 const CLIENT_CERTIFICATE: Field =
-    Field::new("CLIENT_CERTIFICATE_FILE", Multiline, "Client certificate and key")
+    Field::new("CLIENT_CERTIFICATE_FILE", Multiline, msg::common_client_certificate_and_key)
         .advanced()
         .role(Role::ClientCertificate)
-        .help("PEM text, or the path of a PEM file on every node. Only needed if the server requires it.")
+        .help(msg::field_pem_text_or_path)
         .details(
             "Include the intermediate CAs and the unencrypted key. A file is read again for each message.",
         );
-const TIMEOUT: Field = Field::new("TIMEOUT", Text, "Timeout").advanced();
-const HELLO_NAME: Field = Field::new("HELLO_NAME", Text, "EHLO name")
+const TIMEOUT: Field = Field::new("TIMEOUT", Text, msg::field_timeout).advanced();
+const HELLO_NAME: Field = Field::new("HELLO_NAME", Text, msg::field_ehlo_name)
     .advanced()
-    .help("Defaults to the node's host name.")
+    .help(msg::field_defaults_nodes_host_name)
     .details("If that name has no domain, the sender's domain is used.");
-const API_URL: Field = Field::new("API_URL", Text, "API base URL").role(Role::Server).advanced();
-const FROM: Field = Field::new("FROM", Text, "Sender")
+const API_URL: Field = Field::new("API_URL", Text, msg::field_api_base_url).role(Role::Server).advanced();
+const FROM: Field = Field::new("FROM", Text, msg::field_sender)
     .required()
     .role(Role::Sender)
-    .help("A phone number or sender ID registered to your account.");
+    .help(msg::field_phone_number_or_sender);
 
 /// The default is Exchange Online's limit for one mailbox.
-pub const MAX_CONNECTIONS: Field = Field::new("MAX_CONNECTIONS", Number, "Concurrent connections per node")
-    .with_default("3")
-    .advanced()
-    .help("Additional messages wait for a free connection.")
-    .details(
-        "The limit applies per mail account. If all nodes together exceed the server's limit, \
+pub const MAX_CONNECTIONS: Field =
+    Field::new("MAX_CONNECTIONS", Number, msg::field_concurrent_connections_per_node)
+        .with_default("3")
+        .advanced()
+        .help(msg::field_additional_messages_wait_for)
+        .details(
+            "The limit applies per mail account. If all nodes together exceed the server's limit, \
          deferred messages are retried. Notices and invitations use at most two connections, which \
          leaves one for OTPs.",
-    );
+        );
 pub const BACKGROUND_PER_MINUTE: Field = Field::new(
     "BACKGROUND_PER_MINUTE",
     Number,
-    "Invitations and notices per minute",
+    msg::field_invitations_and_notices_per,
 )
 .advanced()
-.help("Leave room for OTPs. If empty: 15 for smtp.office365.com, otherwise 0, which means no limit.")
+.help(msg::field_leave_room_for_otps)
 .details(
     "All invitation jobs and notices of the cluster share this budget, whatever their own rates. OTPs and \
          links for a single user are neither counted nor delayed. If several providers use one mailbox, \
          divide the budget between them.",
 );
-pub const BACKGROUND_PER_DAY: Field = Field::new("BACKGROUND_PER_DAY", Number, "Invitations and notices per day")
+pub const BACKGROUND_PER_DAY: Field = Field::new("BACKGROUND_PER_DAY", Number, msg::field_invitations_and_notices_per_day)
     .advanced()
-    .help("Leave room for OTPs. If empty: 6000 for smtp.office365.com, otherwise 0, which means no limit.")
+    .help(msg::field_leave_room_for_otps_if)
     .details(
         "It covers the last 24 hours, across restarts and leader changes. Emails are counted only while a limit \
          applies. Invitations and notices of bulk changes leave the last tenth to other notices. Emails beyond \
          the budget go to the next provider, or wait.",
     );
-pub const OAUTH_URL: Field = Field::new("OAUTH_URL", Text, "OAuth token endpoint")
+pub const OAUTH_URL: Field = Field::new("OAUTH_URL", Text, msg::field_oauth_token_endpoint)
     .mark_as_destination()
     .advanced()
-    .help("Set this to log in with OAuth instead of a password, as Microsoft 365 requires.")
+    .help(msg::field_set_log_in_with)
     .details(
         "The endpoint and the mail server must use TLS, except on a loopback address, and \
          `SERVER_CERTIFICATE` applies to both. Access tokens are kept in memory and renewed a minute \
          before they expire, or when the mail server rejects them.",
     );
-pub const OAUTH_CLIENT_ID: Field = Field::new("OAUTH_CLIENT_ID", Text, "OAuth client ID").advanced();
-pub const OAUTH_CLIENT_SECRET: Field = Field::new("OAUTH_CLIENT_SECRET", Secret, "OAuth client secret")
-    .advanced()
-    .details("Certificate credentials are not supported.");
-pub const OAUTH_SCOPE: Field = Field::new("OAUTH_SCOPE", Text, "OAuth scope")
+pub const OAUTH_CLIENT_ID: Field = Field::new("OAUTH_CLIENT_ID", Text, msg::field_oauth_client_id).advanced();
+pub const OAUTH_CLIENT_SECRET: Field =
+    Field::new("OAUTH_CLIENT_SECRET", Secret, msg::field_oauth_client_secret)
+        .advanced()
+        .details("Certificate credentials are not supported.");
+pub const OAUTH_SCOPE: Field = Field::new("OAUTH_SCOPE", Text, msg::field_oauth_scope)
     .with_default("https://outlook.office365.com/.default")
     .mark_as_destination()
     .advanced();
 pub const OAUTH_PROXY: Field =
-    Field::new("OAUTH_PROXY", Text, "Proxy for the OAuth token endpoint").mark_as_destination().advanced();
+    Field::new("OAUTH_PROXY", Text, msg::field_proxy_for_oauth_token).mark_as_destination().advanced();
 
-const START_TLS: Field = Field::new("START_TLS", Switch, "Use STARTTLS").role(Role::StartTls).details(
+const START_TLS: Field = Field::new("START_TLS", Switch, msg::field_use_starttls).role(Role::StartTls).details(
     "It is on unless the server is on a loopback address, and nothing is sent to a server that does not offer it. \
      Once `false`, it stays so until you set it again or change the server.",
 );
-pub const SMPP_TLS: Field = Field::new("use_ssl", Switch, "Use TLS").mark_as_destination().details(
+pub const SMPP_TLS: Field = Field::new("use_ssl", Switch, msg::field_use_tls).mark_as_destination().details(
     "It is on unless the server is on a loopback address. Once `false`, it stays so until you set it again or \
      change the server.",
 );
@@ -165,8 +168,8 @@ pub const SMPP_TLS: Field = Field::new("use_ssl", Switch, "Use TLS").mark_as_des
 const UNLISTED_HTTP_FIELDS: &[Field] = &[
     USERNAME,
     PASSWORD,
-    Field::new("AUTH_TYPE", Text, "Authentication"),
-    Field::new("AUTHENTICATION", Text, "Authentication"),
+    Field::new("AUTH_TYPE", Text, msg::field_authentication),
+    Field::new("AUTHENTICATION", Text, msg::field_authentication),
     PROXY,
     Field { key: "proxy", ..PROXY },
     CA,
@@ -185,28 +188,31 @@ const UNLISTED_SMTP_FIELDS: &[Field] = &[
     Field { key: "keyfile", ..CLIENT_CERTIFICATE },
 ];
 
-const SUCCESS_REGEX: Field = Field::new("RETURN_SUCCESS_REGEX", Text, "Success response regex").advanced();
-const FAIL_REGEX: Field = Field::new("RETURN_FAIL_REGEX", Text, "Failure response regex").advanced();
+const SUCCESS_REGEX: Field =
+    Field::new("RETURN_SUCCESS_REGEX", Text, msg::field_success_response_regex).advanced();
+const FAIL_REGEX: Field = Field::new("RETURN_FAIL_REGEX", Text, msg::field_failure_response_regex).advanced();
 
 const HTTP_SMS: &[Field] = &[
     URL,
     USERNAME,
     PASSWORD,
-    Field::new("SMS_PHONENUMBER_KEY", Text, "Parameter for the phone number").with_default("phone"),
-    Field::new("SMS_TEXT_KEY", Text, "Parameter for the text").with_default("sms"),
-    Field::new("RETURN_SUCCESS", Text, "Success response prefix")
-        .help("If empty, every response with status 2xx counts as success.")
+    Field::new("SMS_PHONENUMBER_KEY", Text, msg::field_parameter_for_phone_number).with_default("phone"),
+    Field::new("SMS_TEXT_KEY", Text, msg::field_parameter_for_text).with_default("sms"),
+    Field::new("RETURN_SUCCESS", Text, msg::field_success_response_prefix)
+        .help(msg::field_if_empty_every_response)
         .details(
             "Set only one of the four `RETURN_` rules. A status other than 2xx always counts as a \
              failure.",
         ),
-    Field::new("RETURN_FAIL", Text, "Failure response prefix").advanced(),
+    Field::new("RETURN_FAIL", Text, msg::field_failure_response_prefix).advanced(),
     SUCCESS_REGEX,
     FAIL_REGEX,
-    Field::new("PARAMETER", Mapping, "Additional parameters").advanced(),
+    Field::new("PARAMETER", Mapping, msg::field_additional_parameters).advanced(),
     HEADERS,
-    Field::new("HTTP_Method", Choice(&["POST", "GET"]), "HTTP method").with_default("POST").advanced(),
-    Field::new("AUTH_TYPE", Choice(&["basic", "digest"]), "Authentication")
+    Field::new("HTTP_Method", Choice(&["POST", "GET"]), msg::field_http_method)
+        .with_default("POST")
+        .advanced(),
+    Field::new("AUTH_TYPE", Choice(&["basic", "digest"]), msg::field_authentication)
         .with_default("basic")
         .advanced()
         .details("With `digest`, an empty request is sent first to obtain the challenge."),
@@ -222,19 +228,18 @@ const REST_SMS: &[Field] = &[
     URL,
     USERNAME,
     PASSWORD,
-    Field::new("PAYLOAD", Json, "Request body")
-        .help("<phone> and <message> are replaced with the number and the text."),
-    Field::new("SMS_PHONENUMBER_KEY", Text, "Phone number JSON path")
-        .help("For example to or messages[0].to"),
-    Field::new("SMS_TEXT_KEY", Text, "Text JSON path").help("For example text or messages[0].text"),
+    Field::new("PAYLOAD", Json, msg::field_request_body).help(msg::field_phone_and_message_replaced),
+    Field::new("SMS_PHONENUMBER_KEY", Text, msg::field_phone_number_json_path)
+        .help(msg::field_for_example_or_messages),
+    Field::new("SMS_TEXT_KEY", Text, msg::field_text_json_path).help(msg::field_for_example_text_or),
     SUCCESS_REGEX,
     FAIL_REGEX,
     TIMEOUT
         .with_default("3,30")
-        .help("In seconds: one value, or separate connect and read timeouts.")
+        .help(msg::field_in_seconds_one_value)
         .details("This class uses it instead of the provider's `timeout`."),
     HEADERS,
-    Field::new("AUTHENTICATION", Choice(&["basic", "digest"]), "Authentication")
+    Field::new("AUTHENTICATION", Choice(&["basic", "digest"]), msg::field_authentication)
         .with_default("basic")
         .advanced(),
     DEFAULT_COUNTRY_CODE,
@@ -247,21 +252,19 @@ const REST_SMS: &[Field] = &[
 
 const TWILIO_SMS: &[Field] = &[
     API_URL.with_default("https://api.twilio.com"),
-    Field::new("ACCOUNT_SID", Text, "Account SID").required().role(Role::Account),
-    Field::new("AUTH_TOKEN", Secret, "Auth token").required().role(Role::Password),
+    Field::new("ACCOUNT_SID", Text, msg::field_account_sid).required().role(Role::Account),
+    Field::new("AUTH_TOKEN", Secret, msg::field_auth_token).required().role(Role::Password),
     FROM.details("A Messaging Service SID also works."),
     DEFAULT_COUNTRY_CODE,
-    Field::new("KEY_SID", Text, "API key SID")
-        .advanced()
-        .help("If set, enter the key's secret as the auth token."),
+    Field::new("KEY_SID", Text, msg::field_api_key_sid).advanced().help(msg::field_if_set_enter_keys),
     PROXY,
     CA,
 ];
 
 const VONAGE_SMS: &[Field] = &[
     API_URL.with_default("https://rest.nexmo.com"),
-    Field::new("KEY", Text, "API key").required().role(Role::Account),
-    Field::new("SECRET", Secret, "API secret").required().role(Role::Password),
+    Field::new("KEY", Text, msg::field_api_key).required().role(Role::Account),
+    Field::new("SECRET", Secret, msg::field_api_secret).required().role(Role::Password),
     FROM,
     DEFAULT_COUNTRY_CODE,
     PROXY,
@@ -269,24 +272,24 @@ const VONAGE_SMS: &[Field] = &[
 ];
 
 const SMTP_SMS: &[Field] = &[
-    Field::new("mailserver", Text, "Mail server")
+    Field::new("mailserver", Text, msg::common_mail_server)
         .required()
         .role(Role::Server)
-        .help("For example mail.example.com"),
+        .help(msg::field_for_example_mail_example),
     Field { key: "start_tls", ..START_TLS },
-    Field::new("use_ssl", Switch, "Use implicit TLS").role(Role::ImplicitTls),
+    Field::new("use_ssl", Switch, msg::field_use_implicit_tls).role(Role::ImplicitTls),
     Field { key: "mailuser", ..USERNAME },
-    Field::new("mailpassword", Secret, "Password").role(Role::Password),
-    Field::new("mailsender", Text, "Sender address").required().role(Role::Sender),
-    Field::new("mailto", Text, "Gateway address")
+    Field::new("mailpassword", Secret, msg::common_password).role(Role::Password),
+    Field::new("mailsender", Text, msg::field_sender_address).required().role(Role::Sender),
+    Field::new("mailto", Text, msg::field_gateway_address)
         .required()
-        .help("<phone> is replaced with the number: <phone>@sms.example.com"),
-    Field::new("subject", Text, "Subject").with_default("[LinOTP]").advanced(),
-    Field::new("body", Multiline, "Body")
+        .help(msg::field_phone_replaced_with_number),
+    Field::new("subject", Text, msg::common_subject).with_default("[LinOTP]").advanced(),
+    Field::new("body", Multiline, msg::common_body)
         .with_default("<otp>")
         .advanced()
-        .help("<otp> is replaced with the whole message."),
-    Field::new("mailserver_port", Number, "Port").mark_as_destination().advanced(),
+        .help(msg::field_otp_replaced_with_whole),
+    Field::new("mailserver_port", Number, msg::field_port).mark_as_destination().advanced(),
     DEFAULT_COUNTRY_CODE,
     MSISDN,
     SUPPRESS_PREFIX_FIELD,
@@ -302,32 +305,35 @@ const SMTP_SMS: &[Field] = &[
 ];
 
 const SMPP_SMS: &[Field] = &[
-    Field::new("server", Text, "SMS centre")
+    Field::new("server", Text, msg::field_sms_centre)
         .required()
         .role(Role::Server)
-        .help("For example smsc.example.com"),
-    Field::new("port", Number, "Port").mark_as_destination().with_default("5100"),
+        .help(msg::field_for_example_smsc_example),
+    Field::new("port", Number, msg::field_port).mark_as_destination().with_default("5100"),
     SMPP_TLS,
-    Field::new("system_id", Text, "System ID").required().role(Role::Account).details(
+    Field::new("system_id", Text, msg::field_system_id).required().role(Role::Account).details(
         "Each node opens one session and keeps it for at most three seconds, so nodes can take turns. \
          Under steady load, ask the carrier for one session per node, or messages wait for seconds. A \
          busy SMS centre is retried every half second, and an idle session is closed after two seconds.",
     ),
-    Field::new("password", Secret, "Password").role(Role::Password),
-    Field::new("source_addr", Text, "Sender")
+    Field::new("password", Secret, msg::common_password).role(Role::Password),
+    Field::new("source_addr", Text, msg::field_sender)
         .role(Role::Sender)
-        .help("A number or name approved by the carrier."),
-    Field::new("system_type", Text, "System type").advanced(),
-    Field::new("source_addr_ton", Number, "Sender's type of number")
+        .help(msg::field_number_or_name_approved),
+    Field::new("system_type", Text, msg::field_system_type).advanced(),
+    Field::new("source_addr_ton", Number, msg::field_senders_type_number)
         .advanced()
-        .help("1 for international, 5 for a name."),
-    Field::new("source_addr_npi", Number, "Sender's numbering plan").advanced(),
-    Field::new("dest_addr_ton", Number, "Recipient's type of number").advanced(),
-    Field::new("dest_addr_npi", Number, "Recipient's numbering plan").advanced(),
-    Field::new("target_encoding", Text, "Text encoding").with_default("ISO8859-1").advanced().details(
-        "An SMS holds 140 characters, or 134 per part of a longer text. Text outside ISO 8859-1 is \
+        .help(msg::field_1_for_international_5),
+    Field::new("source_addr_npi", Number, msg::field_senders_numbering_plan).advanced(),
+    Field::new("dest_addr_ton", Number, msg::field_recipients_type_number).advanced(),
+    Field::new("dest_addr_npi", Number, msg::field_recipients_numbering_plan).advanced(),
+    Field::new("target_encoding", Text, msg::field_text_encoding)
+        .with_default("ISO8859-1")
+        .advanced()
+        .details(
+            "An SMS holds 140 characters, or 134 per part of a longer text. Text outside ISO 8859-1 is \
          sent as UCS-2, with 70 characters per SMS.",
-    ),
+        ),
     DEFAULT_COUNTRY_CODE,
     MSISDN,
     SUPPRESS_PREFIX_FIELD,
@@ -335,41 +341,43 @@ const SMPP_SMS: &[Field] = &[
 ];
 
 const DEVICE_SMS: &[Field] = &[
-    Field::new("CONFIGFILE", Text, "gnokii configuration file")
+    Field::new("CONFIGFILE", Text, msg::field_gnokii_configuration_file)
         .required()
-        .help("The file and the device must exist on every node that handles logins."),
-    Field::new("SMSC", Text, "Number of the SMS centre").help("If empty, the SIM card's setting applies."),
+        .help(msg::field_file_and_device_must),
+    Field::new("SMSC", Text, msg::field_number_sms_centre).help(msg::field_if_empty_sim_cards),
     DEFAULT_COUNTRY_CODE,
     MSISDN,
     SUPPRESS_PREFIX_FIELD,
 ];
 
 const FILE_SMS: &[Field] = &[
-    Field::new("file", Text, "File").required().help("Holds the last message. For tests only."),
-    Field::new("here", Text, "Directory").help("Defaults to the node's directory."),
+    Field::new("file", Text, msg::common_file).required().help(msg::field_holds_last_message_for),
+    Field::new("here", Text, msg::field_directory).help(msg::field_defaults_nodes_directory),
 ];
 
 const SMTP_EMAIL: &[Field] = &[
-    Field::new("SMTP_SERVER", Text, "Mail server")
+    Field::new("SMTP_SERVER", Text, msg::common_mail_server)
         .required()
         .role(Role::Server)
-        .help("For example mail.example.com"),
+        .help(msg::field_for_example_mail_example),
     START_TLS,
-    Field::new("USE_SSL", Switch, "Use implicit TLS").role(Role::ImplicitTls),
+    Field::new("USE_SSL", Switch, msg::field_use_implicit_tls).role(Role::ImplicitTls),
     Field { key: "SMTP_USER", ..USERNAME }
         .details("With OAuth, this is the mailbox and defaults to the sender."),
-    Field::new("SMTP_PASSWORD", Secret, "Password")
+    Field::new("SMTP_PASSWORD", Secret, msg::common_password)
         .role(Role::Password)
         .details("The mechanisms `PLAIN` and `LOGIN` are supported."),
-    Field::new("EMAIL_FROM", Text, "Sender address").with_default("linotp@example.com").role(Role::Sender),
-    Field::new("EMAIL_SUBJECT", Text, "Subject").help("A policy can override this."),
-    Field::new("SMTP_PORT", Number, "Port")
+    Field::new("EMAIL_FROM", Text, msg::field_sender_address)
+        .with_default("linotp@example.com")
+        .role(Role::Sender),
+    Field::new("EMAIL_SUBJECT", Text, msg::common_subject).help(msg::field_policy_can_override),
+    Field::new("SMTP_PORT", Number, msg::field_port)
         .mark_as_destination()
         .advanced()
-        .help("If empty: 587 if STARTTLS is chosen, 465 with implicit TLS, otherwise 25."),
-    Field::new("TEMPLATE", Multiline, "Template")
+        .help(msg::field_if_empty_587_if),
+    Field::new("TEMPLATE", Multiline, msg::field_template)
         .advanced()
-        .help("A complete e-mail that contains ${otp}, or file://otp.eml.")
+        .help(msg::field_complete_e_mail_contains)
         .details(
             "Files are read from `node.mail_template_dir` on every node. Other placeholders include \
              `${serial}` and `${givenname}`. Values are escaped in HTML. Missing headers are added, and \
@@ -389,11 +397,13 @@ const SMTP_EMAIL: &[Field] = &[
 ];
 
 const CUSTOM_VOICE: &[Field] = &[
-    Field::new("server_url", Text, "Voice service URL").required().role(Role::Server),
-    Field::new("twilioConfig.accountSid", Text, "Twilio account SID").required().role(Role::Account),
-    Field::new("twilioConfig.authToken", Secret, "Twilio auth token").required().role(Role::Password),
-    Field::new("twilioConfig.callerNumber", Text, "Caller number").required().role(Role::Sender),
-    Field::new("twilioConfig.voice", Text, "Voice").advanced().help("Defaults to 'alice'."),
+    Field::new("server_url", Text, msg::field_voice_service_url).required().role(Role::Server),
+    Field::new("twilioConfig.accountSid", Text, msg::field_twilio_account_sid).required().role(Role::Account),
+    Field::new("twilioConfig.authToken", Secret, msg::field_twilio_auth_token)
+        .required()
+        .role(Role::Password),
+    Field::new("twilioConfig.callerNumber", Text, msg::field_caller_number).required().role(Role::Sender),
+    Field::new("twilioConfig.voice", Text, msg::field_voice).advanced().help(msg::field_defaults_alice),
     DEFAULT_COUNTRY_CODE,
     Field { key: "access_certificate", ..CLIENT_CERTIFICATE },
     Field { key: "proxy", ..PROXY },
@@ -401,7 +411,7 @@ const CUSTOM_VOICE: &[Field] = &[
 ];
 
 const DEFAULT_PUSH: &[Field] = &[
-    Field::new("push_url", Text, "Push service URL")
+    Field::new("push_url", Text, msg::field_push_service_url)
         .required()
         .role(Role::Server)
         .details("The app's vendor provides it. A list of URLs is tried in order."),

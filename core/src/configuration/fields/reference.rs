@@ -95,7 +95,8 @@ fn list_item(field: &Field) -> String {
         Presence::MayBeEmpty | Presence::Optional("") => String::new(),
         Presence::Optional(default) => format!(", default `{default}`"),
     };
-    let mut parts = vec![sentence(field.label), sentence(field.help), field.details.to_owned()];
+    let mut parts =
+        vec![sentence(field.label.english()), sentence(field.help.english()), field.details.to_owned()];
     parts.retain(|part| !part.is_empty());
     format!("* **`{}`** ({}{presence}): {}\n", field.key, type_description(field.value_type), parts.join(" "))
 }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::key_rotation::current_key;
 use super::node_registry;
 use crate::configuration::Configuration;
@@ -17,7 +19,6 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, cluster};
 use crate::record::{IssuerV1, Key, NodeEntry, Record, RedemptionV1, SetupTokensV1};
 use crate::state::StateRead;
-use crate::text::localized::text;
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
@@ -50,16 +51,8 @@ pub fn keys_without_node(state: &dyn StateRead, now: UnixMillis) -> Vec<Finding>
 
 pub(crate) fn keys_sent(node: u64, at: UnixMillis, client: &str) -> Finding {
     let at = at.format("%F %H:%M");
-    let message = text!(
-        "The cluster key and the CA key were sent to {client} at {at} UTC, but node {node} has not joined.",
-        "Clusterschlüssel und CA-Schlüssel wurden an {client} gesendet ({at} UTC), aber Knoten {node} ist nicht beigetreten."
-    );
-    let fix = text!(
-        "If the machine is yours, start its node. Otherwise remove the node, replace the cluster CA, and then rotate the \
-         cluster key.",
-        "Wenn es Ihr Rechner ist, starten Sie den Knoten. Andernfalls entfernen Sie den Knoten, ersetzen Sie die \
-         Cluster-CA und wechseln Sie danach den Clusterschlüssel."
-    );
+    let message = text!(doctor_cluster_key_and_ca, client, at, node);
+    let fix = text!(doctor_if_machine_yours_start);
     Finding::warning("keys_without_node", message, fix).about(AffectedObject::Node, &[node])
 }
 

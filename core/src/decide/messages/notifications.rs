@@ -1,5 +1,7 @@
 //! Emails that notify users of token changes or carry an enrollment link.
 
+use tessera_texts::{Label, msg};
+
 use super::compose::{Recipient, notification_provider, providers};
 use super::outbox::PreparedMessage;
 use crate::configuration::Configuration;
@@ -23,22 +25,16 @@ impl TokenEvent {
         }
     }
 
-    const fn headline(self) -> [&'static str; 2] {
+    const fn headline(self) -> Label {
         match self {
-            Self::Added => ["A login method was added", "Eine Anmeldemethode wurde hinzugefügt"],
-            Self::Replaced => ["A login method was replaced", "Eine Anmeldemethode wurde ersetzt"],
-            Self::Removed => ["A login method was removed", "Eine Anmeldemethode wurde entfernt"],
-            Self::Disabled => ["A login method was blocked", "Eine Anmeldemethode wurde gesperrt"],
-            Self::Enabled => ["A login method was re-enabled", "Eine Anmeldemethode wurde reaktiviert"],
-            Self::PinChanged => ["Your PIN was changed", "Ihre PIN wurde geändert"],
-            Self::Locked => [
-                "A login method was locked after failed logins",
-                "Eine Anmeldemethode wurde nach Fehlversuchen gesperrt",
-            ],
-            Self::LockedElsewhere => [
-                "A login method was locked for unfamiliar networks after failed logins",
-                "Eine Anmeldemethode wurde nach Fehlversuchen für unbekannte Netze gesperrt",
-            ],
+            Self::Added => msg::mail_login_method_added,
+            Self::Replaced => msg::mail_login_method_replaced,
+            Self::Removed => msg::mail_login_method_removed,
+            Self::Disabled => msg::mail_login_method_blocked,
+            Self::Enabled => msg::mail_login_method_re_enabled,
+            Self::PinChanged => msg::mail_pin_changed,
+            Self::Locked => msg::mail_login_method_locked_after,
+            Self::LockedElsewhere => msg::mail_login_method_locked_for,
         }
     }
 }
@@ -68,12 +64,12 @@ pub(super) fn compose_notice(
     };
     let template = load_template(cx, MailKind::Notice);
     let origin = match &*notice.client {
-        _ if notice.is_by_administrator => template.translate(["an administrator", "einem Administrator"]),
-        "" => template.translate(["an automatic job", "einem automatischen Vorgang"]),
+        _ if notice.is_by_administrator => template.language.say(msg::mail_administrator),
+        "" => template.language.say(msg::mail_automatic_job),
         address => address,
     };
     let text = template.with_values(&[
-        ("event", template.translate(notice.event.headline())),
+        ("event", template.language.say(notice.event.headline())),
         ("username", &user.login),
         ("realm", user.realm.as_str()),
         ("client", origin),

@@ -1,5 +1,7 @@
 //! Checks that the public URL and the resolvers let Tessera issue ID tokens for an application.
 
+use tessera_texts::{Text, text};
+
 use crate::algo::webauthn::origin;
 use crate::configuration::application::Application;
 use crate::context::Context;
@@ -9,7 +11,6 @@ use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
 use crate::record::TokenType;
 use crate::resolver::resolver_name::name_of;
-use crate::text::localized::{Text, text};
 use crate::token::fido2::domain_of;
 use crate::user::ResolverSpec;
 
@@ -30,46 +31,23 @@ impl IssuerProblem {
     #[must_use]
     pub fn describe(&self) -> (&'static str, Text, Text) {
         match self {
-            Self::Missing => (
-                "oidc_issuer_missing",
-                text!(
-                    "No one can log in, because the public URL is missing or does not use HTTPS.",
-                    "Niemand kann sich anmelden, weil die öffentliche URL fehlt oder kein HTTPS verwendet."
-                ),
-                text!("Set selfservice.url.", "Setzen Sie selfservice.url."),
-            ),
+            Self::Missing => {
+                ("oidc_issuer_missing", text!(doctor_no_one_can_log_in), text!(doctor_set_selfservice_url))
+            }
             Self::Changed { old, new } => (
                 "oidc_issuer_changed",
-                text!(
-                    "The issuer has changed from {old} to {new}. Logins fail while the client expects the old one.",
-                    "Der Issuer hat sich von {old} zu {new} geändert. Solange der Client den alten erwartet, schlagen Anmeldungen fehl."
-                ),
-                text!(
-                    "Update the client and save the application again, or restore the public URL.",
-                    "Passen Sie den Client an und speichern Sie die Anwendung erneut, oder stellen Sie die öffentliche URL wieder her."
-                ),
+                text!(doctor_issuer_changed_from_old, old, new),
+                text!(doctor_update_client_and_save),
             ),
             Self::PasskeyDomain(domain) => (
                 "oidc_passkey_domain",
-                text!(
-                    "Passkeys do not work, because the public URL is outside their domain {domain}.",
-                    "Passkeys funktionieren nicht, weil die öffentliche URL außerhalb ihrer Domain {domain} liegt."
-                ),
-                text!(
-                    "Use a public URL in that domain. If you change fido2_rp_id instead, users must enroll their passkeys again.",
-                    "Verwenden Sie eine öffentliche URL in dieser Domain. Ändern Sie stattdessen fido2_rp_id, müssen alle Passkeys neu eingerichtet werden."
-                ),
+                text!(doctor_passkeys_do_not_work, domain),
+                text!(doctor_use_public_url_in),
             ),
             Self::ReusableUserIds(spec) => {
                 let resolver = name_of(spec);
-                let message = text!(
-                    "Users of resolver {resolver} are rejected, because their IDs are names, whose next holder would inherit the account.",
-                    "Benutzer des Resolvers {resolver} werden abgewiesen, weil ihre IDs Namen sind, deren nächster Träger das Konto erben würde."
-                );
-                let fix = text!(
-                    "Use IDs that are never reused, such as entryUUID or objectGUID in LDAP, or a key column in SQL.",
-                    "Verwenden Sie IDs, die nie neu vergeben werden, etwa entryUUID oder objectGUID bei LDAP oder eine Schlüsselspalte bei SQL."
-                );
+                let message = text!(doctor_users_resolver_resolver_rejected, resolver);
+                let fix = text!(doctor_use_ids_never_reused);
                 ("oidc_user_ids", message, fix)
             }
         }

@@ -1,5 +1,7 @@
 //! Editable templates for invitations, reminders and security notices.
 
+use tessera_texts::{Language, Text, msg, say, text};
+
 use super::NAME_KEY;
 use crate::message::template::{Mail, MailText, MessageValues, OTP_PLACEHOLDER};
 use crate::secret::SecretText;
@@ -97,43 +99,32 @@ impl MailKind {
         }
     }
 
-    /// Returns the default template in English and German.
-    const fn defaults(self, part: MailPart) -> [&'static str; 2] {
+    /// Returns the default template. Each variable becomes the placeholder that administrators see.
+    fn default_template(self, part: MailPart) -> Text {
+        let [name, organization, username, link, validity] =
+            ["${name}", "${organization}", "${username}", LINK, "${validity}"];
+        let [event, realm, serial, client, time] =
+            ["${event}", "${realm}", "${serial}", "${client}", "${time}"];
         match (self, part) {
-            (Self::Invitation, MailPart::Subject) => [
-                "Set up your second factor for ${organization}",
-                "Richten Sie Ihren zweiten Faktor für ${organization} ein",
-            ],
-            (Self::Invitation, MailPart::Body) => [
-                "Hello ${name},\n\n${organization} protects your account (${username}) with a second factor. Use this \
-                 link to set it up. It takes about a minute.\n\n${link}\n\nThe link works once and expires in \
-                 ${validity}. Do not share it. If you did not expect this email, contact your help desk.",
-                "Guten Tag ${name},\n\n${organization} schützt Ihr Konto (${username}) mit einem zweiten Faktor. Über \
-                 diesen Link richten Sie ihn ein. Das dauert etwa eine Minute.\n\n${link}\n\nDer Link ist ${validity} \
-                 gültig und nur einmal verwendbar. Geben Sie ihn nicht weiter. Wenn Sie diese E-Mail nicht erwartet \
-                 haben, wenden Sie sich an Ihren Helpdesk.",
-            ],
-            (Self::Reminder, MailPart::Subject) => [
-                "Reminder: set up your second factor for ${organization}",
-                "Erinnerung: Richten Sie Ihren zweiten Faktor für ${organization} ein",
-            ],
-            (Self::Reminder, MailPart::Body) => [
-                "Hello ${name},\n\nYour account at ${organization} (${username}) has no second factor yet. Use this \
-                 link to set it up. It takes about a minute.\n\n${link}\n\nThe link works once and expires in \
-                 ${validity}. Do not share it. If you need help, contact your help desk.",
-                "Guten Tag ${name},\n\nIhr Konto bei ${organization} (${username}) hat noch keinen zweiten Faktor. \
-                 Über diesen Link richten Sie ihn ein. Das dauert etwa eine Minute.\n\n${link}\n\nDer Link ist noch \
-                 ${validity} gültig und nur einmal verwendbar. Geben Sie ihn nicht weiter. Bei Fragen hilft Ihr \
-                 Helpdesk.",
-            ],
-            (Self::Notice, MailPart::Subject) => ["${event}", "${event}"],
-            (Self::Notice, MailPart::Body) => [
-                "${event}.\n\nAccount: ${username}@${realm}\nToken: ${serial}\nFrom: ${client}\nTime: ${time}\n\nIf you \
-                 did not expect this, change your password and contact your help desk immediately.\n\n${organization}",
-                "${event}.\n\nKonto: ${username}@${realm}\nToken: ${serial}\nVon: ${client}\nZeit: ${time}\n\nWenn Sie \
-                 das nicht erwartet haben, ändern Sie Ihr Passwort und wenden Sie sich sofort an Ihren \
-                 Helpdesk.\n\n${organization}",
-            ],
+            (Self::Invitation, MailPart::Subject) => text!(mail_set_up_second_factor, organization),
+            (Self::Invitation, MailPart::Body) => {
+                text!(mail_hello_name_organization_protects, name, organization, username, link, validity)
+            }
+            (Self::Reminder, MailPart::Subject) => text!(mail_reminder_set_up_second, organization),
+            (Self::Reminder, MailPart::Body) => {
+                text!(mail_hello_name_account_at, name, organization, username, link, validity)
+            }
+            (Self::Notice, MailPart::Subject) => event.into(),
+            (Self::Notice, MailPart::Body) => text!(
+                mail_event_account_username_realm,
+                event,
+                username,
+                realm,
+                serial,
+                client,
+                time,
+                organization
+            ),
         }
     }
 }
@@ -145,42 +136,38 @@ pub struct MailTemplate {
     pub body: String,
     kind: MailKind,
     organization: String,
-    is_german: bool,
+    pub(crate) language: Language,
 }
 
 impl MailTemplate {
     /// Loads the template with a function that looks up settings. A missing or invalid part gets the default text.
     pub fn load<'a>(kind: MailKind, setting: impl Fn(&str) -> Option<&'a str>) -> Self {
         let setting = |key: &str| setting(key).map(str::trim).filter(|value| !value.is_empty());
-        let is_german = setting("selfservice.language") == Some("de");
+        let language = setting("selfservice.language").and_then(Language::from_code).unwrap_or_default();
         let [subject, body] = MailPart::ALL.map(|part| {
-            let [english, german] = kind.defaults(part);
             let custom = setting(&kind.key(part)).filter(|text| kind.check(part, text).is_ok());
-            custom.unwrap_or(if is_german { german } else { english }).replace("\r\n", "\n")
+            custom.map_or_else(
+                || language.localize(&kind.default_template(part)),
+                |text| text.replace("\r\n", "\n"),
+            )
         });
         let public_host = || setting("selfservice.url")?.split('/').nth(2);
         let organization = setting(NAME_KEY).or_else(public_host).unwrap_or("Tessera").to_owned();
-        Self { subject, body, kind, organization, is_german }
+        Self { subject, body, kind, organization, language }
     }
 
     #[must_use]
-    pub const fn default_text(&self, part: MailPart) -> &'static str {
-        self.translate(self.kind.defaults(part))
-    }
-
-    pub(crate) const fn translate(&self, [english, german]: [&'static str; 2]) -> &'static str {
-        if self.is_german { german } else { english }
+    pub fn default_text(&self, part: MailPart) -> String {
+        self.language.localize(&self.kind.default_template(part))
     }
 
     /// Formats a link's lifetime for `${validity}`. Days are rounded down, so that the email never overstates the
     /// lifetime.
     pub(crate) fn validity(&self, hours: u64) -> String {
-        let (count, unit) = match hours {
-            0 | 1 => (1, ["hour", "Stunde"]),
-            2..=HOURS_MAX => (hours, ["hours", "Stunden"]),
-            _ => (hours / 24, ["days", "Tage"]),
-        };
-        format!("{count} {}", self.translate(unit))
+        match hours {
+            0..=HOURS_MAX => say!(self.language, mail_count_hours, count = hours.max(1)),
+            _ => say!(self.language, mail_count_days, count = hours / 24),
+        }
     }
 
     /// Attaches the placeholders' values. They are substituted in a single pass at delivery, so a name that looks like
@@ -206,7 +193,7 @@ impl MailTemplate {
             ("username", "alice"),
             ("realm", "office"),
             ("validity", &self.validity(HOURS_MAX)),
-            ("event", self.translate(["Your PIN was changed", "Ihre PIN wurde geändert"])),
+            ("event", self.language.say(msg::mail_pin_changed)),
             ("client", "192.0.2.7"),
             ("time", "2026-03-14 09:26 UTC"),
         ]);

@@ -173,7 +173,7 @@ fn warns_about_conditions_that_match_nobody() {
     assert_eq!(warnings(site.policy(ALLOW.user("eva, group:vpn"))), []);
     for condition in ["vpn", "#memberOf == vpn"] {
         let finding = only_warning(site.policy(ALLOW.user(condition)), "policy_matches_nobody", "P");
-        assert!(finding.message.english.contains(&format!("“{condition}”")), "{finding:?}");
+        assert!(finding.message.to_string().contains(&format!("“{condition}”")), "{finding:?}");
     }
     site.state.unavailable_resolvers.extend([TestState::spec("res2")]);
     only_warning(&mut site, "logins_unchecked", "res2");

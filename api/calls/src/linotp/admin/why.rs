@@ -7,7 +7,6 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::recent::{Unread, newest_rows};
 use tessera_api_ops::login_outcome::ExpectedLogin;
@@ -23,6 +22,7 @@ use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::UnfamiliarAttempts;
 use tessera_core::decide::user_status::UserStatus;
 use tessera_node::audit::CheckedAuditRow;
+use tessera_texts::Language;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "LoginDiagnosis")]
@@ -116,12 +116,12 @@ impl From<PersonStatus> for PersonState {
             user_id: account.user_id.to_string(),
             certain: matched.is_certain(),
             reason: matched.name(),
-            explanation: person::match_label(Language::English, *matched),
+            explanation: person::match_label(Language::En, *matched),
         });
         Self {
             state: status.state().name(),
             reason: status.reason.name(),
-            explanation: person::explanation(Language::English, &status),
+            explanation: person::explanation(Language::En, &status),
             blocked_at: status.block.as_ref().map(|block| timestamp(block.at)),
             accounts: accounts.collect(),
         }

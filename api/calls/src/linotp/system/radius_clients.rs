@@ -5,11 +5,11 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, Param, Secret, Text, optional, required, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::radius_clients::{RadiusTestResult, read, run_test};
 use tessera_core::decide::system::radius_clients::{ListRadiusClients, RemoveRadiusClient};
 use tessera_core::secret::SecretText;
+use tessera_texts::Language;
 
 const NAME: &[Param] = &[required("name", Text, "name of the RADIUS client")];
 
@@ -61,7 +61,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         call.shared.metrics.drop_tracker.recent(node.store().now()).into_iter().map(|(reason, from, at)| {
             DroppedPacket {
                 address: from.to_string(),
-                reason: reason.message(Language::English),
+                reason: reason.message(Language::En),
                 time: at.seconds(),
             }
         });

@@ -89,7 +89,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
         .chain(members.zone_warnings.iter().map(ToString::to_string))
         .chain(members.voter_warnings())
         .chain(members.findings.iter().map(warning_line))
-        .chain(released_keys.iter().map(|finding| finding.message.english.clone()))
+        .chain(released_keys.iter().map(|finding| finding.message.to_string()))
         .collect();
     let nodes = members.nodes.into_iter().map(|(node, condition)| {
         let (condition, blocker) = match condition {

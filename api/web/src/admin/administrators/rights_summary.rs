@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::definitions;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_texts::{Language, msg, say};
 
 /// The scopes that together make up full access.
 const SCOPES: [Scope; 5] = [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::System, Scope::Tools];
@@ -22,22 +21,21 @@ pub(super) fn rights_summary(language: Language, rights: &AdminView) -> String {
         all.all(|name| rights.permissions_in_all_realms.contains(&name) || has(&name))
     };
     if SCOPES.into_iter().all(has_all) {
-        return language.say("Has full access.", "Hat Vollzugriff.").to_owned();
+        return language.say(msg::admin_full_access).to_owned();
     }
-    let may = |right, english, german| has(right).then(|| language.say(english, german).to_owned());
+    let may = |right, text| has(right).then(|| language.say(text).to_owned());
     let all = [
         token_access(language, rights),
-        may("system/write", "change settings and policies", "Einstellungen und Richtlinien ändern").or_else(
-            || may("system/read", "view settings and policies", "Einstellungen und Richtlinien sehen"),
-        ),
-        may("audit/view", "view the audit log", "das Audit-Log sehen"),
-        may("cluster/members", "add and remove nodes", "Knoten hinzufügen und entfernen"),
+        may("system/write", msg::common_change_settings_and_policies)
+            .or_else(|| may("system/read", msg::common_view_settings_and_policies)),
+        may("audit/view", msg::common_view_audit_log),
+        may("cluster/members", msg::common_add_and_remove_nodes),
     ];
     let all: Vec<String> = all.into_iter().flatten().collect();
     if all.is_empty() {
-        return language.say("Has no permissions.", "Hat keine Berechtigungen.").to_owned();
+        return language.say(msg::admin_no_permissions).to_owned();
     }
-    say!(language, "May {0}.", "Darf {0}.", language.list(&all))
+    say!(language, admin_may_all, all = language.list(&all))
 }
 
 fn token_access(language: Language, rights: &AdminView) -> Option<String> {
@@ -46,14 +44,14 @@ fn token_access(language: Language, rights: &AdminView) -> Option<String> {
     let realms = rights.by_realm.iter().filter(|(realm, all)| realm.as_str() != ADMIN_REALM && has_any(all));
     let names: Vec<String> = realms.clone().map(|(realm, _)| realm.to_string()).collect();
     let tokens = match (has_any(&rights.permissions_in_all_realms), names.is_empty()) {
-        (true, _) => language.say("all tokens", "alle Token").to_owned(),
-        (false, false) => say!(language, "tokens in {0}", "Token in {0}", language.list(&names)),
+        (true, _) => language.say(msg::admin_all_tokens).to_owned(),
+        (false, false) => say!(language, admin_tokens_in_names, names = language.list(&names)),
         (false, true) => return None,
     };
     let all = realms.flat_map(|(_, all)| all).chain(&rights.permissions_in_all_realms);
     Some(match all.filter(is_token_right).all(|right| READ_ONLY_RIGHTS.contains(&right.as_str())) {
-        true => say!(language, "view {tokens}", "{tokens} sehen"),
-        false => say!(language, "manage {tokens}", "{tokens} verwalten"),
+        true => say!(language, admin_view_tokens, tokens),
+        false => say!(language, admin_manage_tokens, tokens),
     })
 }
 
@@ -103,8 +101,8 @@ mod tests {
             ),
             (rights(&["lab"], &[], &[]), "Has no permissions.", "Hat keine Berechtigungen."),
         ] {
-            assert_eq!(rights_summary(Language::English, &rights), english);
-            assert_eq!(rights_summary(Language::German, &rights), german);
+            assert_eq!(rights_summary(Language::En, &rights), english);
+            assert_eq!(rights_summary(Language::De, &rights), german);
         }
     }
 }

@@ -1,7 +1,6 @@
 //! The form fields that select a role, its realms and a holder from a directory.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_api_ops::role_params::holder;
 use tessera_core::configuration::Configuration;
@@ -9,6 +8,7 @@ use tessera_core::decide::admins::roles::{HolderParams, RoleEntry, RoleParams};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::role::Role;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
+use tessera_texts::{Label, Language, msg};
 
 use crate::components::field;
 use crate::components::form::{checkbox, dropdown, text};
@@ -51,14 +51,11 @@ impl RoleForm {
 
     /// Returns the selection. No field has a default, so that an incomplete form grants nothing.
     pub(super) fn selection(&self, language: Language) -> Result<RoleParams, Refusal> {
-        let problem = |english, german| Refusal::Invalid(language.say(english, german).to_owned());
-        let role = self.role.ok_or_else(|| problem("Choose a role.", "Wählen Sie eine Rolle."))?;
+        let problem = |text| Refusal::Invalid(language.say(text).to_owned());
+        let role = self.role.ok_or_else(|| problem(msg::admin_choose_role))?;
         let has_all = self.realms.iter().any(|realm| realm == ALL_REALMS);
         if role != Role::Owner && (self.realms.is_empty() || (has_all && self.realms.len() > 1)) {
-            return Err(problem(
-                "Choose either “All realms” or individual realms.",
-                "Wählen Sie entweder „Alle Realms“ oder einzelne Realms.",
-            ));
+            return Err(problem(msg::admin_choose_either_all_realms));
         }
         Ok(RoleParams {
             name: Some(role.name().to_owned()),
@@ -72,20 +69,19 @@ impl RoleForm {
         };
         html! {
             fieldset.roles {
-                legend.label { (language.say("Role", "Rolle")) }
-                @for (role, english, german) in DESCRIPTIONS {
+                legend.label { (language.say(msg::common_role)) }
+                @for (role, text) in DESCRIPTIONS {
                     label.tick {
                         input type="radio" name="role" value=(role.name()) checked[self.role == Some(role)] required;
-                        span { b { (role_label(language, role)) } " " span.soft { (language.say(english, german)) } }
+                        span { b { (role_label(language, role)) } " " span.soft { (language.say(text)) } }
                     }
                 }
             }
             fieldset {
                 legend.label { "Realms" }
-                (realm(ALL_REALMS, language.say("All realms", "Alle Realms")))
+                (realm(ALL_REALMS, language.say(msg::common_all_realms)))
                 @for name in &self.available_realms { (realm(name, name)) }
-                p.soft.small { (language.say("The audit log, settings and cluster status are visible only with “All realms”.",
-                    "Audit-Log, Einstellungen und Cluster-Status sind nur mit „Alle Realms“ sichtbar.")) }
+                p.soft.small { (language.say(msg::admin_audit_log_settings_and)) }
             }
         }
     }
@@ -94,37 +90,20 @@ impl RoleForm {
         let HolderParams { username, group, resolver, .. } = &self.holder;
         let options: Vec<(&str, &str)> =
             self.available_resolvers.iter().map(|name| (&**name, &**name)).collect();
-        let alternative = language
-            .say("For a single user instead of a group.", "Für einen einzelnen Benutzer statt einer Gruppe.");
+        let alternative = language.say(msg::admin_for_single_user_instead);
         html! {
             (field("resolver", "Resolver", "", None, &dropdown("resolver", &options, resolver.as_deref().unwrap_or_default())))
-            (field("group", language.say("Group", "Gruppe"), "", None,
+            (field("group", language.say(msg::common_group), "", None,
                 &self.groups.input(language, "group", group.as_deref().unwrap_or_default())))
-            (field("username", language.say("Username", "Benutzername"), alternative, None,
+            (field("username", language.say(msg::common_username), alternative, None,
                 &text("username", "text", username.as_deref().unwrap_or_default())))
         }
     }
 }
 
-const DESCRIPTIONS: [(Role, &str, &str); 4] = [
-    (
-        Role::Owner,
-        "Can do everything in every realm, including changing settings, policies and roles.",
-        "Darf in jedem Realm alles, auch Einstellungen, Richtlinien und Rollen ändern.",
-    ),
-    (
-        Role::Administrator,
-        "Manages and imports tokens. Views reports, the audit log and settings.",
-        "Verwaltet und importiert Token. Sieht Berichte, Audit-Log und Einstellungen.",
-    ),
-    (
-        Role::HelpDesk,
-        "Unlocks, replaces and enrolls tokens, and sends enrollment links.",
-        "Entsperrt und ersetzt Token, rollt neue aus und sendet Einrichtungslinks.",
-    ),
-    (
-        Role::Auditor,
-        "Views tokens, users, reports, the audit log and settings. Changes nothing.",
-        "Sieht Token, Benutzer, Berichte, Audit-Log und Einstellungen. Ändert nichts.",
-    ),
+const DESCRIPTIONS: [(Role, Label); 4] = [
+    (Role::Owner, msg::admin_can_do_everything_in),
+    (Role::Administrator, msg::admin_manages_and_imports_tokens),
+    (Role::HelpDesk, msg::admin_unlocks_replaces_and_enrolls),
+    (Role::Auditor, msg::admin_views_tokens_users_reports),
 ];

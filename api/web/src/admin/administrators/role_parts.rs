@@ -1,10 +1,9 @@
 //! Renders the summary of an assigned role, and the button that changes it.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::admins::roles::{HolderParams, HolderStatus, RoleEntry};
 use tessera_core::policy::role::Holder;
+use tessera_texts::{Language, msg, say};
 
 use super::PAGE;
 use crate::components::button;
@@ -21,12 +20,7 @@ pub(super) fn parameters(holder: &Holder) -> impl Iterator<Item = (&'static str,
 pub(super) fn change_role_button(language: Language, holder: &Holder) -> Html {
     let query: Vec<String> =
         parameters(holder).map(|(name, value)| format!("{name}={}", url_encode(&value))).collect();
-    button(
-        "",
-        &format!("{PAGE}?ask=role&{}", query.join("&")),
-        None,
-        language.say("Change role…", "Rolle ändern…"),
-    )
+    button("", &format!("{PAGE}?ask=role&{}", query.join("&")), None, language.say(msg::admin_change_role))
 }
 
 pub(super) fn role_summary(language: Language, entry: &RoleEntry) -> Html {
@@ -34,20 +28,20 @@ pub(super) fn role_summary(language: Language, entry: &RoleEntry) -> Html {
     html! {
         p {
             (role_label(language, entry.role))
-            span.soft { " · " @if realms.is_empty() { (language.say("all realms", "alle Realms")) } @else { (realms.join(", ")) } }
+            span.soft { " · " @if realms.is_empty() { (language.say(msg::admin_all_realms)) } @else { (realms.join(", ")) } }
         }
         @match &entry.status {
             HolderStatus::Present => {}
-            HolderStatus::Renamed(login) => { p.soft { (say!(language, "Renamed to {login}", "Umbenannt in {login}")) } }
+            HolderStatus::Renamed(login) => { p.soft { (say!(language, admin_renamed_login, login)) } }
             HolderStatus::Gone => {
-                p { (StatusStyle::Warn.badge(&language.say("No effect", "Wirkungslos"))) }
-                p.soft { (language.say("The account that had this role is gone.", "Das Konto mit dieser Rolle existiert nicht mehr.")) }
+                p { (StatusStyle::Warn.badge(&language.say(msg::admin_no_effect))) }
+                p.soft { (language.say(msg::admin_account_had_role_gone)) }
             }
-            HolderStatus::Unknown => { p { (StatusStyle::Warn.badge(&language.say("Account status unknown", "Kontostatus unbekannt"))) } }
+            HolderStatus::Unknown => { p { (StatusStyle::Warn.badge(&language.say(msg::admin_account_status_unknown))) } }
         }
-        @if entry.is_modified { p { (StatusStyle::Warn.badge(&language.say("Policies edited", "Richtlinien bearbeitet"))) } }
+        @if entry.is_modified { p { (StatusStyle::Warn.badge(&language.say(msg::admin_policies_edited))) } }
         @if !entry.other_policies.is_empty() {
-            p { (StatusStyle::Warn.badge(&language.say("Extra permissions", "Weitere Berechtigungen"))) }
+            p { (StatusStyle::Warn.badge(&language.say(msg::admin_extra_permissions))) }
             @for name in &entry.other_policies {
                 p.tick { a.code href={ "/manage/policies?q=" (url_encode(name.as_str())) } { (name) } }
             }

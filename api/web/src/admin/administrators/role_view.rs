@@ -1,11 +1,10 @@
 //! Renders assigned roles, and the dialogs that change them.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::admins::roles::{HolderStatus, RoleEntry};
 use tessera_core::policy::role::Holder;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_texts::{Language, msg, say};
 
 use super::PAGE;
 use super::role_parts::{change_role_button, parameters, role_summary};
@@ -23,7 +22,7 @@ impl AdministratorsPage<'_> {
         let url = format!("/manage/tokens/new?user={}@{ADMIN_REALM}", url_encode(holder.name()));
         html! {
             @if self.may_write && matches!(holder, Holder::Local(_) | Holder::User { .. }) {
-                (button("", &url, None, language.say("New token", "Neues Token")))
+                (button("", &url, None, language.say(msg::common_new_token)))
             }
         }
     }
@@ -37,19 +36,18 @@ impl AdministratorsPage<'_> {
         html! {
             section {
                 div.head {
-                    h2 { (language.say("Directory groups and users", "Gruppen und Benutzer aus Verzeichnissen")) }
+                    h2 { (language.say(msg::admin_directory_groups_and_users)) }
                     @if self.may_write && !self.form.available_resolvers.is_empty() {
-                        (button("", &format!("{PAGE}?ask=directory"), None, language.say("Assign a role…", "Rolle vergeben…")))
+                        (button("", &format!("{PAGE}?ask=directory"), None, language.say(msg::admin_assign_role)))
                     }
                 }
                 @if directory.is_empty() {
-                    p.soft { (language.say("None yet. Members of a group with a role sign in here with their directory password.",
-                        "Noch keine. Mitglieder einer Gruppe mit Rolle melden sich hier mit ihrem Verzeichnis-Passwort an.")) }
+                    p.soft { (language.say(msg::admin_none_yet_members_group)) }
                 } @else { (self.role_list(language, Icon::Database, &directory)) }
             }
             @if !keys.is_empty() {
                 section {
-                    div.head { h2 { (language.say("Roles of API keys", "Rollen der API-Schlüssel")) } }
+                    div.head { h2 { (language.say(msg::admin_roles_api_keys)) } }
                     (self.role_list(language, Icon::Lock, &keys))
                 }
             }
@@ -74,8 +72,7 @@ impl AdministratorsPage<'_> {
     }
 
     pub(super) fn directory_dialog(&self, language: Language) -> Html {
-        let title =
-            language.say("Role for a directory group or user", "Rolle für eine Gruppe oder einen Benutzer");
+        let title = language.say(msg::admin_role_for_directory_group);
         self.role_dialog(language, title, &self.form.directory_fields(language), "directory", false)
     }
 
@@ -90,14 +87,12 @@ impl AdministratorsPage<'_> {
         let fields = html! {
             @for (name, value) in parameters(&holder) { (hidden_input(name, &value)) }
             @if local.is_some_and(|local| local.is_caller) {
-                p.problem { (language.say("This is your own account. With any role but Owner, you cannot undo the change.",
-                    "Das ist Ihr eigenes Konto. Nur als Inhaber können Sie die Änderung rückgängig machen.")) }
+                p.problem { (language.say(msg::admin_own_account_with_any)) }
             } @else if holder.directory() == Some(self.caller_resolver) {
-                p.problem { (language.say("You signed in through this resolver. If this role is yours, you may lose permissions.",
-                    "Sie sind über diesen Resolver angemeldet. Wenn das Ihre Rolle ist, können Sie Berechtigungen verlieren.")) }
+                p.problem { (language.say(msg::admin_signed_in_through_resolver)) }
             }
         };
-        let title = say!(language, "Change role: {0}", "Rolle ändern: {0}", holder_label(language, &holder));
+        let title = say!(language, admin_change_role_holder, holder = holder_label(language, &holder));
         self.role_dialog(language, &title, &fields, "role", self.role_of(&holder).is_some())
     }
 
@@ -115,10 +110,10 @@ impl AdministratorsPage<'_> {
             (self.revision) (fields)
             (self.form.role_fields(language))
             div.buttons {
-                button.button.main name="action" value=(action) { (language.say("Save", "Speichern")) }
+                button.button.main name="action" value=(action) { (language.say(msg::common_save)) }
                 (cancel_button(language, PAGE))
                 @if has_role {
-                    button.button.stop name="action" value="remove-role" formnovalidate { (language.say("Remove role", "Rolle entziehen")) }
+                    button.button.stop name="action" value="remove-role" formnovalidate { (language.say(msg::admin_remove_role)) }
                 }
             }
         };

@@ -1,11 +1,10 @@
 //! Renders local administrators and those that come from resolvers.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decide::admins::roles::RoleEntry;
 use tessera_core::policy::role::{Holder, Role};
+use tessera_texts::{Language, msg, say};
 
 use super::PAGE;
 use super::rights_summary::rights_summary;
@@ -85,7 +84,7 @@ impl AdministratorsPage<'_> {
         if !self.may_list {
             return html! {
                 div.work.person.settings {
-                    div.head { h1 { (language.say("Your account", "Ihr Konto")) } }
+                    div.head { h1 { (language.say(msg::admin_account)) } }
                     (self.render_dialog(language))
                 }
             };
@@ -95,7 +94,7 @@ impl AdministratorsPage<'_> {
                 div.head {
                     h1 { (Tab::Administrators.name(language)) }
                     @if self.may_write && self.dialog == Dialog::Closed {
-                        (button("main", &format!("{PAGE}?ask=add"), Some(Icon::Plus), language.say("New administrator", "Neuer Administrator")))
+                        (button("main", &format!("{PAGE}?ask=add"), Some(Icon::Plus), language.say(msg::admin_new_administrator)))
                     }
                 }
                 (Tab::Administrators.links(language))
@@ -110,14 +109,12 @@ impl AdministratorsPage<'_> {
     fn local_section(&self, language: Language) -> Html {
         html! {
             section {
-                div.head { h2 { (language.say("Local administrators", "Lokale Administratoren")) } }
+                div.head { h2 { (language.say(msg::admin_local_administrators)) } }
                 ul.card.items.lines {
                     @for local in self.local_admins { (self.local_row(language, local)) }
                 }
                 p.soft.small {
-                    (language.say("Local administrators can sign in even when all resolvers are down, so the last one cannot be removed.",
-                        "Lokale Administratoren können sich auch anmelden, wenn kein Resolver erreichbar ist. Der \
-                         letzte lässt sich daher nicht entfernen."))
+                    (language.say(msg::admin_local_administrators_can_sign))
                 }
             }
         }
@@ -133,7 +130,7 @@ impl AdministratorsPage<'_> {
             li {
                 (Icon::People)
                 div.holder {
-                    h3 { (local.login) @if local.is_caller { " " span.soft { (language.say("(you)", "(Sie)")) } } }
+                    h3 { (local.login) @if local.is_caller { " " span.soft { (language.say(msg::admin_you)) } } }
                     @if let Some(entry) = role { (role_summary(language, entry)) }
                     @else { p.soft { (rights_summary(language, &local.rights)) } }
                 }
@@ -141,11 +138,11 @@ impl AdministratorsPage<'_> {
                     (self.new_token_button(language, &holder))
                     @if self.may_write { (change_role_button(language, &holder)) }
                     @if local.is_caller {
-                        (ask("", "own", language.say("Change password…", "Passwort ändern…")))
+                        (ask("", "own", language.say(msg::admin_change_password)))
                     } @else if self.may_write {
-                        (ask("", "password", language.say("Reset password…", "Passwort zurücksetzen…")))
+                        (ask("", "password", language.say(msg::admin_reset_password)))
                     }
-                    @if self.may_write && self.local_admins.len() > 1 { (ask("stop", "remove", language.say("Remove…", "Entfernen…"))) }
+                    @if self.may_write && self.local_admins.len() > 1 { (ask("stop", "remove", language.say(msg::common_remove))) }
                 }
             }
         }
@@ -155,13 +152,12 @@ impl AdministratorsPage<'_> {
         html! {
             section {
                 div.head {
-                    h2 { (language.say("From resolvers", "Aus Resolvern")) }
-                    a href="/manage/stores" { (language.say("Resolvers", "Resolver")) }
+                    h2 { (language.say(msg::admin_from_resolvers)) }
+                    a href="/manage/stores" { (language.say(msg::common_resolvers)) }
                 }
                 ul.card.items.lines { @for resolver in self.resolvers { (resolver.render(language)) } }
                 p.soft.small {
-                    (language.say("The resolver checks their passwords. Their permissions are set by ",
-                        "Der Resolver prüft ihre Passwörter. Ihre Berechtigungen ergeben sich aus "))
+                    (language.say(msg::admin_resolver_checks_their_passwords))
                     (policy_links(language)) "."
                 }
             }
@@ -175,42 +171,36 @@ impl AdministratorsPage<'_> {
             Dialog::ChangeRole => return self.change_role_dialog(language),
             Dialog::DirectoryRole => return self.directory_dialog(language),
             Dialog::Add => (
-                language.say("New administrator", "Neuer Administrator").to_owned(),
-                language.say(
-                    "You then get the link with which the new administrator enrolls a token.",
-                    "Sie erhalten dann den Link, mit dem der neue Administrator ein Token einrichtet.",
-                ),
+                language.say(msg::admin_new_administrator).to_owned(),
+                language.say(msg::admin_then_get_link_with),
                 html! { (username_field(language, username)) (new_password_field(language, false)) (self.form.role_fields(language)) },
                 "main",
                 "add",
-                language.say("Add", "Hinzufügen"),
+                language.say(msg::common_add),
             ),
             Dialog::Password => (
-                say!(language, "New password for {username}", "Neues Passwort für {username}"),
-                language.say("Existing sessions end immediately.", "Bestehende Sitzungen enden sofort."),
+                say!(language, admin_new_password_for_username, username),
+                language.say(msg::admin_existing_sessions_end_immediately),
                 html! { (hidden_input("username", username)) (new_password_field(language, true)) },
                 "main",
                 "password",
-                language.say("Save", "Speichern"),
+                language.say(msg::common_save),
             ),
             Dialog::ChangeOwnPassword => (
-                language.say("Change your password", "Passwort ändern").to_owned(),
-                language.say(
-                    "You will stay signed in here. Other sessions will end.",
-                    "Hier bleiben Sie angemeldet. Ihre anderen Sitzungen enden.",
-                ),
+                language.say(msg::admin_change_password_label).to_owned(),
+                language.say(msg::admin_will_stay_signed_in),
                 html! { (old_password_field(language)) (new_password_field(language, false)) },
                 "main",
                 "own",
-                language.say("Save", "Speichern"),
+                language.say(msg::common_save),
             ),
             Dialog::Remove => (
-                say!(language, "Remove {username}?", "{username} entfernen?"),
+                say!(language, admin_remove_username, username),
                 self.removal_warning(language),
                 hidden_input("username", username),
                 "stop",
                 "remove",
-                language.say("Remove", "Entfernen"),
+                language.say(msg::common_remove_label),
             ),
         };
         let content = html! {
@@ -225,12 +215,9 @@ impl AdministratorsPage<'_> {
 
     fn removal_warning(&self, language: Language) -> &'static str {
         if self.local_admins.iter().any(|local| local.is_caller && local.login == self.username) {
-            language.say(
-                "This is your own account. You will be signed out immediately.",
-                "Das ist Ihr eigenes Konto. Sie werden sofort abgemeldet.",
-            )
+            language.say(msg::admin_own_account_will_signed)
         } else {
-            language.say("Their sessions end immediately. Their tokens are disabled and unassigned.", "Die Sitzungen enden sofort. Die Token werden deaktiviert und ihre Zuweisung wird aufgehoben.")
+            language.say(msg::admin_their_sessions_end_immediately)
         }
     }
 }
@@ -248,19 +235,19 @@ impl AdminResolver {
                     h3 { (self.name) }
                     p.soft {
                         @if self.total.is_none() {
-                            (language.say("All users of this resolver.", "Alle Benutzer dieses Resolvers."))
+                            (language.say(msg::admin_all_users_resolver))
                         } @else if !self.is_reachable {
-                            (language.say("These users cannot sign in right now.", "Diese Benutzer können sich derzeit nicht anmelden."))
+                            (language.say(msg::admin_these_users_cannot_sign))
                         } @else {
                             (self.users.join(", "))
-                            @if remaining > 0 { (say!(language, " and {0} more", " und {0} weitere", language.number(remaining))) }
+                            @if remaining > 0 { (say!(language, admin_and_count_more, count = remaining)) }
                         }
                     }
                 }
                 @if !self.is_reachable {
-                    (StatusStyle::Error.badge(&language.say("Unreachable", "Nicht erreichbar")))
+                    (StatusStyle::Error.badge(&language.say(msg::common_unreachable)))
                 } @else if let Some(total) = self.total {
-                    @if total == 0 { (StatusStyle::Warn.badge(&language.say("No users", "Keine Benutzer"))) }
+                    @if total == 0 { (StatusStyle::Warn.badge(&language.say(msg::admin_no_users))) }
                     @else { span.soft { (user_count(language, total)) } }
                 }
             }
@@ -270,9 +257,9 @@ impl AdminResolver {
 
 fn policy_links(language: Language) -> Html {
     html! {
-        a href="/manage/policies?scope=admin" { (language.say("admin policies", "Admin-Richtlinien")) }
-        (language.say(" and ", " und "))
-        a href="/manage/policies?scope=system" { (language.say("system policies", "System-Richtlinien")) }
+        a href="/manage/policies?scope=admin" { (language.say(msg::admin_admin_policies)) }
+        (language.say(msg::common_and))
+        a href="/manage/policies?scope=system" { (language.say(msg::admin_system_policies)) }
     }
 }
 
@@ -280,20 +267,20 @@ fn username_field(language: Language, value: &str) -> Html {
     let input = html! {
         input.input name="username" id="username" value=(value) autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
     };
-    field("username", language.say("Username", "Benutzername"), "", None, &input)
+    field("username", language.say(msg::common_username), "", None, &input)
 }
 
 fn old_password_field(language: Language) -> Html {
     let input = html! {
         input.input type="password" name="old_password" id="old_password" autocomplete="current-password" autofocus;
     };
-    field("old_password", language.say("Current password", "Aktuelles Passwort"), "", None, &input)
+    field("old_password", language.say(msg::admin_current_password), "", None, &input)
 }
 
 fn new_password_field(language: Language, has_focus: bool) -> Html {
     let input = html! {
         input.input type="password" name="password" id="password" minlength="8" autocomplete="new-password" autofocus[has_focus];
     };
-    let help = language.say("At least 8 characters.", "Mindestens 8 Zeichen.");
-    field("password", language.say("New password", "Neues Passwort"), help, None, &input)
+    let help = language.say(msg::admin_at_least_8_characters);
+    field("password", language.say(msg::admin_new_password), help, None, &input)
 }

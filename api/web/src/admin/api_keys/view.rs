@@ -1,8 +1,7 @@
 //! Renders API keys, which applications use instead of a username and password.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::settings::view::Tab;
 use crate::components::form::{alert, checkbox, dialog_buttons, dropdown, url_encode};
@@ -12,45 +11,27 @@ use crate::components::{Form, Icon, Note, Timestamp, Tone, button, copyable_secr
 const PAGE: &str = "/manage/keys";
 
 /// Each scope with its English and German description.
-const SCOPES: [(&str, [&str; 2]); 11] = [
-    (
-        "admin",
-        [
-            "View, enroll, edit and delete tokens, and view their owners",
-            "Token ansehen, ausrollen, ändern und löschen, Besitzer ansehen",
-        ],
-    ),
-    (
-        "system",
-        [
-            "Settings, policies, resolvers, realms and message providers",
-            "Einstellungen, Richtlinien, Resolver, Realms und Anbieter",
-        ],
-    ),
-    ("audit", ["Audit log", "Audit-Log"]),
-    ("monitoring", ["Monitoring data and /metrics", "Monitoring-Daten und /metrics"]),
-    ("reporting", ["Token count reports", "Berichte zur Token-Anzahl"]),
-    ("backup", ["Backups only", "Nur Sicherungen"]),
-    ("cluster", ["Nodes, backups and cluster keys", "Knoten, Sicherungen und Cluster-Schlüssel"]),
-    (
-        "tools",
-        [
-            "Import users and move tokens to another resolver",
-            "Benutzer importieren und Token zu einem anderen Resolver verschieben",
-        ],
-    ),
-    ("gettoken", ["Retrieve future codes, if enabled", "Künftige Codes abrufen, falls aktiviert"]),
-    ("manage", ["Lists used by LinOTP’s web interface", "Listen für die Oberfläche von LinOTP"]),
-    ("maintenance", ["Log level of the nodes", "Log-Level der Knoten"]),
+const SCOPES: [(&str, Label); 11] = [
+    ("admin", msg::api_key_view_enroll_edit_and),
+    ("system", msg::api_key_settings_policies_resolvers_realms),
+    ("audit", msg::common_audit_log),
+    ("monitoring", msg::api_key_monitoring_data_and_metrics),
+    ("reporting", msg::api_key_token_count_reports),
+    ("backup", msg::api_key_backups_only),
+    ("cluster", msg::api_key_nodes_backups_and_cluster),
+    ("tools", msg::api_key_import_users_and_move),
+    ("gettoken", msg::api_key_retrieve_future_codes_if),
+    ("manage", msg::api_key_lists_used_by_linotps),
+    ("maintenance", msg::api_key_log_level_nodes),
 ];
 
 /// Selectable lifetimes in days, with their labels.
-const LIFETIMES: [(&str, [&str; 2]); 5] = [
-    ("30", ["30 days", "30 Tage"]),
-    ("90", ["90 days", "90 Tage"]),
-    ("365", ["1 year", "1 Jahr"]),
-    ("1095", ["3 years", "3 Jahre"]),
-    ("", ["No expiry", "Unbefristet"]),
+const LIFETIMES: [(&str, Label); 5] = [
+    ("30", msg::common_30_days),
+    ("90", msg::api_key_90_days),
+    ("365", msg::api_key_1_year),
+    ("1095", msg::api_key_3_years),
+    ("", msg::api_key_no_expiry),
 ];
 
 #[derive(Clone, Debug)]
@@ -111,7 +92,7 @@ impl ApiKeysPage<'_> {
                 div.head {
                     h1 { (Tab::Keys.name(language)) }
                     @if self.may_write && !has_dialog {
-                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say("New key", "Neuer Schlüssel")))
+                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say(msg::api_key_new_key)))
                     }
                 }
                 (Tab::Keys.links(language))
@@ -123,16 +104,13 @@ impl ApiKeysPage<'_> {
                 @if self.keys.is_empty() {
                     @if !has_dialog {
                         div.empty {
-                            h2 { (language.say("No keys yet", "Noch keine Schlüssel")) }
-                            p.soft { (language.say("Applications use an API key instead of a username and password. Give each key only the scopes it needs.",
-                                "Anwendungen verwenden einen API-Schlüssel statt Benutzername und Passwort. \
-                                 Vergeben Sie nur die nötigen Berechtigungen.")) }
+                            h2 { (language.say(msg::api_key_no_keys_yet)) }
+                            p.soft { (language.say(msg::api_key_applications_use_api_key)) }
                         }
                     }
                 } @else {
                     ul.card.items.lines { @for key in self.keys { (self.key_row(language, key)) } }
-                    p.soft.small { (language.say("Policies treat a key as an administrator with the same name.",
-                        "Richtlinien behandeln einen Schlüssel wie einen gleichnamigen Administrator.")) }
+                    p.soft.small { (language.say(msg::api_key_policies_treat_key_as)) }
                 }
             }
         }
@@ -145,36 +123,35 @@ impl ApiKeysPage<'_> {
                 div {
                     h3 { (key.name) " " span.code.soft { (key.scopes.join(", ")) } }
                     p.soft {
-                        (language.say("Created ", "Erstellt ")) (key.created.render_short(language))
-                        @if !key.created_by.is_empty() { (say!(language, " by {0}", " von {0}", key.created_by)) }
+                        (language.say(msg::api_key_created)) (key.created.render_short(language))
+                        @if !key.created_by.is_empty() { (say!(language, api_key_by_created_by, created_by = key.created_by)) }
                         @match (&key.last_used, self.lookback_days) {
-                            (Some(last), _) => { " · " (language.say("last used ", "zuletzt benutzt ")) (last.render_long(language)) }
-                            (None, Some(days)) => { " · " (say!(language, "not used for {days} days", "seit {days} Tagen nicht benutzt")) }
+                            (Some(last), _) => { " · " (language.say(msg::common_last_used)) (last.render_long(language)) }
+                            (None, Some(days)) => { " · " (say!(language, api_key_not_used_for_days, days)) }
                             (None, None) => {}
                         }
                     }
                 }
                 (key.expiry_badge(language))
                 @if self.may_write {
-                    (button("stop", &format!("{PAGE}?ask=revoke&about={}", url_encode(&key.name)), None, language.say("Revoke…", "Widerrufen…")))
+                    (button("stop", &format!("{PAGE}?ask=revoke&about={}", url_encode(&key.name)), None, language.say(msg::common_revoke)))
                 }
             }
         }
     }
 
     fn create_dialog(&self, language: Language, draft: &Draft) -> Html {
-        let say = |[english, german]: [&'static str; 2]| language.say(english, german);
+        let say = |text| language.say(text);
         let lifetimes = LIFETIMES.map(|(days, text)| (days, say(text)));
         let name = html! {
             input.input name="name" id="name" value=(draft.name) autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
         };
         let content = html! {
-            h2 { (language.say("New key", "Neuer Schlüssel")) }
+            h2 { (language.say(msg::api_key_new_key)) }
             (alert(self.problem))
-            (field("name", language.say("Name", "Name"), language.say("Identifies the application in policies and in the audit log.",
-                "Bezeichnet die Anwendung in Richtlinien und im Audit-Log."), None, &name))
+            (field("name", language.say(msg::common_name), language.say(msg::api_key_identifies_application_in_policies), None, &name))
             fieldset.scopes {
-                legend.label { (language.say("Scopes", "Bereiche")) }
+                legend.label { (language.say(msg::api_key_scopes)) }
                 @for (scope, text) in SCOPES {
                     label.tick {
                         input type="checkbox" name="scope[]" value=(scope) checked[draft.scopes.iter().any(|known| known == scope)];
@@ -182,22 +159,20 @@ impl ApiKeysPage<'_> {
                     }
                 }
             }
-            (checkbox("read", "1", draft.read_only, language.say("Read-only", "Nur Lesezugriff")))
-            (field("days", language.say("Valid for", "Gültig für"), "", None, &dropdown("days", &lifetimes, &draft.lifetime_days)))
-            (dialog_buttons(language, "main", "create", language.say("Create key", "Schlüssel erstellen"), PAGE))
+            (checkbox("read", "1", draft.read_only, language.say(msg::api_key_read_only)))
+            (field("days", language.say(msg::api_key_valid_for), "", None, &dropdown("days", &lifetimes, &draft.lifetime_days)))
+            (dialog_buttons(language, "main", "create", language.say(msg::api_key_create_key), PAGE))
         };
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
 
     fn revoke_dialog(&self, language: Language, name: &str) -> Html {
         let content = html! {
-            h2 { (say!(language, "Revoke {name}?", "{name} widerrufen?")) }
-            p.soft { (language.say("Applications that use this key lose access immediately. This cannot be undone.",
-                "Anwendungen mit diesem Schlüssel verlieren sofort den Zugriff. Das lässt sich nicht rückgängig \
-                 machen.")) }
+            h2 { (say!(language, api_key_revoke_name, name)) }
+            p.soft { (language.say(msg::api_key_applications_use_key_lose)) }
             (alert(self.problem))
             (hidden_input("name", name))
-            (dialog_buttons(language, "stop", "revoke", language.say("Revoke", "Widerrufen"), PAGE))
+            (dialog_buttons(language, "stop", "revoke", language.say(msg::common_revoke_label), PAGE))
         };
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
@@ -207,17 +182,17 @@ impl Key {
     fn expiry_badge(&self, language: Language) -> Html {
         let Some(expires_at) = &self.expires_at else {
             if matches!(self.expiry, Expiry::Expired) {
-                let text = language.say("Ended by a restore", "Durch Wiederherstellung beendet");
+                let text = language.say(msg::api_key_ended_by_restore);
                 return StatusStyle::Error.badge(&html! { (text) });
             }
-            return html! { span.soft { (language.say("Never expires", "Unbefristet")) } };
+            return html! { span.soft { (language.say(msg::api_key_never_expires)) } };
         };
         let (style, prefix) = match self.expiry {
             Expiry::NotExpiringSoon => {
-                return html! { span.soft { (language.say("Until ", "Bis ")) (expires_at.render_short(language)) } };
+                return html! { span.soft { (language.say(msg::api_key_until)) (expires_at.render_short(language)) } };
             }
-            Expiry::Soon => (StatusStyle::Warn, language.say("Expires ", "Gültig bis ")),
-            Expiry::Expired => (StatusStyle::Error, language.say("Expired ", "Abgelaufen ")),
+            Expiry::Soon => (StatusStyle::Warn, language.say(msg::api_key_expires)),
+            Expiry::Expired => (StatusStyle::Error, language.say(msg::api_key_expired)),
         };
         style.badge(&html! { (prefix) (expires_at.render_short(language)) })
     }
@@ -227,20 +202,17 @@ impl Key {
 pub(crate) fn new_key_page(language: Language, name: &str, key: &str) -> Html {
     let note = Note {
         tone: Tone::Success,
-        title: &say!(language, "API key {name}", "API-Schlüssel {name}"),
-        text: language.say(
-            "Copy the key now. It is shown only once and cannot be recovered.",
-            "Kopieren Sie den Schlüssel jetzt. Er wird nur einmal angezeigt und lässt sich nicht wiederherstellen.",
-        ),
+        title: &say!(language, common_api_key_name, name),
+        text: language.say(msg::api_key_copy_key_now_shown),
         buttons: None,
     };
     html! {
         div.work.person.settings {
             (note.banner())
             (copyable_secret(language, key))
-            p.soft { (language.say("Send it with every request in this header:", "Senden Sie ihn bei jeder Anfrage in diesem Header:"))
+            p.soft { (language.say(msg::api_key_send_with_every_request))
                 " " span.code { "Authorization: Bearer …" } }
-            p { (button("main", PAGE, None, language.say("Done", "Fertig"))) }
+            p { (button("main", PAGE, None, language.say(msg::common_done))) }
         }
     }
 }
@@ -251,7 +223,7 @@ mod tests {
 
     #[test]
     fn shows_new_key_exactly_once() {
-        let page = new_key_page(Language::English, "deploy", "tsk.deploy.secret").into_string();
+        let page = new_key_page(Language::En, "deploy", "tsk.deploy.secret").into_string();
         assert_eq!(page.matches("tsk.deploy.secret").count(), 1);
     }
 }

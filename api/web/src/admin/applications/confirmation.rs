@@ -3,13 +3,13 @@
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::impact::preview;
 use tessera_core::context::Request;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decision::Refusal;
+use tessera_texts::{Language, msg};
 
 use super::task_page;
 use crate::admin::context::AdminContext;
@@ -53,7 +53,7 @@ impl Confirmation<'_> {
     }
 
     fn render(&self, language: Language, params: &Params, previewed: &Result<Impact, Refusal>) -> Html {
-        let cancel = button("", self.url, None, language.say("Cancel", "Abbrechen"));
+        let cancel = button("", self.url, None, language.say(msg::common_cancel));
         html! {
             p { (self.consequence) }
             @for name in ["ask", "id"] {

@@ -2,13 +2,12 @@
 
 use maud::{Html, html};
 use tessera_api_http::call::Call;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
-use tessera_api_http::say;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::system::applications::{ApplicationEntry, key_id};
 use tessera_core::record::ApplicationKind;
 use tessera_core::secret::SecretText;
+use tessera_texts::{Language, msg, say};
 
 use super::labels::{kind_label, warning};
 use super::{LIST_URL, WRITE, oidc, task_page, url};
@@ -44,44 +43,44 @@ impl Connection<'_> {
         let (keys, addresses) = (&record.connection.keys, self.entry.addresses());
         html! {
             dl.facts {
-                dt { (language.say("Type", "Typ")) } dd { (kind_label(language, record.kind)) }
+                dt { (language.say(msg::common_type)) } dd { (kind_label(language, record.kind)) }
                 @if !record.is_linotp() { dt { "Realm" } dd { (record.realm) } }
-                @if !addresses.is_empty() { dt { (language.say("Addresses", "Adressen")) } dd { (addresses.join(", ")) } }
+                @if !addresses.is_empty() { dt { (language.say(msg::common_addresses)) } dd { (addresses.join(", ")) } }
                 @for client in &self.entry.radius_clients {
-                    dt { (language.say("RADIUS client", "RADIUS-Client")) }
+                    dt { (language.say(msg::app_radius_client)) }
                     dd {
                         (client.name)
                         @if client.addresses() != addresses { " · " (client.addresses().join(", ")) }
                         @if let Some(identifier) = &client.options.nas_identifier { " · NAS-Identifier " (identifier) }
                         @if let Some(host) = client.certificate() { " · TLS, " (host) }
                         @if let Some(realm) = client.record.realm.as_ref().filter(|_| record.is_linotp()) { " · Realm " (realm) }
-                        @if client.options.records_accounting { " · " (language.say("Sessions recorded", "Sitzungen protokolliert")) }
-                        @if client.record.allows_unsigned { " " (StatusStyle::Warn.badge(&language.say("Unsigned", "Unsigniert"))) }
+                        @if client.options.records_accounting { " · " (language.say(msg::app_sessions_recorded)) }
+                        @if client.record.allows_unsigned { " " (StatusStyle::Warn.badge(&language.say(msg::app_unsigned))) }
                         @if may_write {
                             @let id = url_encode(client.name.as_str());
-                            " · " a href={ (page) "?ask=client&id=" (id) } { (language.say("Secret and options…", "Secret und Optionen…")) }
-                            " · " a href={ (page) "?ask=remove-client&id=" (id) } { (language.say("Remove…", "Entfernen…")) }
+                            " · " a href={ (page) "?ask=client&id=" (id) } { (language.say(msg::app_secret_and_options)) }
+                            " · " a href={ (page) "?ask=remove-client&id=" (id) } { (language.say(msg::common_remove)) }
                             @if record.is_linotp() {
-                                " · " a href={ (LIST_URL) "?ask=create&radius_clients=" (id) } { (language.say("Give it its own rules…", "Eigene Regeln festlegen…")) }
+                                " · " a href={ (LIST_URL) "?ask=create&radius_clients=" (id) } { (language.say(msg::app_give_own_rules)) }
                             }
                         }
                     }
                 }
                 @if let Some(client) = application.oidc() { (oidc::facts(language, client)) }
                 @for key in keys {
-                    dt { (language.say("Key ID", "Schlüssel-ID")) }
+                    dt { (language.say(msg::app_key_id)) }
                     dd {
                         span.code { (key_id(key)) } " · " (self.ctx.timestamp(self.call, key.created_at).render_long(language))
-                        @if may_write { " · " a href={ (page) "?ask=revoke&id=" (key_id(key)) } { (language.say("Revoke…", "Widerrufen…")) } }
+                        @if may_write { " · " a href={ (page) "?ask=revoke&id=" (key_id(key)) } { (language.say(msg::common_revoke)) } }
                     }
                 }
                 @for reply in &record.replies {
-                    dt { (language.say("Reply for ", "Antwort für ")) (reply.group.as_ref().map_or(language.say("all", "alle"), |group| &group.name)) }
+                    dt { (language.say(msg::app_reply_for)) (reply.group.as_ref().map_or(language.say(msg::app_all), |group| &group.name)) }
                     dd.code { (reply.attributes) }
                 }
             }
             @if may_write && !record.is_radius() && !record.connection.is_public() && keys.len() < 2 {
-                (Editor::open(self.call).form(&page, "", &html! { button.button name="action" value="add-key" { (language.say("Add a key", "Schlüssel hinzufügen")) } }))
+                (Editor::open(self.call).form(&page, "", &html! { button.button name="action" value="add-key" { (language.say(msg::app_add_key)) } }))
             }
         }
     }
@@ -90,10 +89,9 @@ impl Connection<'_> {
         let (kind, urls) = (self.kind(), node_urls(self.call));
         let is_tls = self.entry.radius_clients.first().and_then(RadiusClientEntry::certificate).is_some();
         html! {
-            h2 { (language.say("Settings for the client", "Einstellungen für den Client")) }
+            h2 { (language.say(msg::app_settings_for_client)) }
             @if !matches!(kind, ApplicationKind::Radius | ApplicationKind::Oidc) && urls.iter().any(|url| url.starts_with("http:")) {
-                (warning(language.say("Use HTTPS, or an attacker on the network can bypass authentication.",
-                    "Verwenden Sie HTTPS, sonst kann ein Angreifer im Netz die Anmeldung umgehen.")))
+                (warning(language.say(msg::app_use_https_or_attacker)))
             }
             @match kind {
                 ApplicationKind::Radius => { (radius_settings(self.call, language, is_tls)) }
@@ -101,16 +99,15 @@ impl Connection<'_> {
                 ApplicationKind::Pam => {
                     pre.code { "auth required pam_tessera.so url=" (urls.join(",")) " timeout=15" @if has_key { " key_file=" (KEY_FILE) } }
                     p.soft.small {
-                        @if has_key { (language.say("Save the key in that file, readable only by root. ", "Speichern Sie den Schlüssel in dieser Datei, nur für root lesbar. ")) }
-                        (language.say("For a private CA, add CA_file=. Keep a root session open until a login works.",
-                            "Ergänzen Sie CA_file= für eine eigene CA. Lassen Sie eine root-Sitzung offen, bis die Anmeldung funktioniert."))
+                        @if has_key { (language.say(msg::app_save_key_in_file)) }
+                        (language.say(msg::app_for_private_ca_add))
                     }
                 }
                 ApplicationKind::Api | ApplicationKind::Linotp => {
                     dl.facts {
                         dt { "URL" } dd.code { @for url in &urls { div { (url) "/validate/check" } } }
-                        @if has_key { dt { (language.say("Header for the key", "Header für den Schlüssel")) } dd.code { "X-Tessera-Application-Key" } }
-                        dt { (language.say("POST parameters", "POST-Parameter")) } dd.code { "user, pass" }
+                        @if has_key { dt { (language.say(msg::app_header_for_key)) } dd.code { "X-Tessera-Application-Key" } }
+                        dt { (language.say(msg::app_post_parameters)) } dd.code { "user, pass" }
                     }
                 }
             }
@@ -129,20 +126,20 @@ pub(super) fn secret_page(
 ) -> Reply {
     let language = ctx.language;
     let title = match kind {
-        ApplicationKind::Radius => say!(language, "Shared secret for {name}", "Shared Secret für {name}"),
-        ApplicationKind::Oidc => say!(language, "Client secret for {name}", "Client-Secret für {name}"),
+        ApplicationKind::Radius => say!(language, app_shared_secret_for_name, name),
+        ApplicationKind::Oidc => say!(language, app_client_secret_for_name, name),
         ApplicationKind::Pam | ApplicationKind::Api | ApplicationKind::Linotp => {
-            say!(language, "Key for {name}", "Schlüssel für {name}")
+            say!(language, app_key_for_name, name)
         }
     };
     let content = html! {
         div.note.good {
             (Icon::Key)
-            h2 { (language.say("Copy it now. It will not be shown again.", "Jetzt kopieren. Der Wert wird nicht erneut angezeigt.")) }
+            h2 { (language.say(msg::app_copy_now_will_not)) }
             (copyable_secret(language, secret.expose()))
         }
         div.question { (settings) }
-        p { (button("main", next_url, None, language.say("Done", "Fertig"))) }
+        p { (button("main", next_url, None, language.say(msg::common_done))) }
     };
     task_page(ctx, &title, &content)
 }
@@ -158,16 +155,15 @@ pub(super) fn radius_settings(call: &Call, language: Language, is_tls: bool) -> 
     hosts.dedup();
     html! {
         @if listener.is_none() {
-            (warning(&say!(language, "RADIUS is not enabled on {node}. Set {option} in each node’s configuration.",
-                "RADIUS ist auf {node} nicht aktiviert. Setzen Sie {option} in der Konfiguration jedes Knotens.")))
+            (warning(&say!(language, app_radius_not_enabled_on, node, option)))
         }
         dl.facts {
-            dt { (language.say("Servers", "Server")) } dd { (hosts.join(", ")) }
+            dt { (language.say(msg::common_servers)) } dd { (hosts.join(", ")) }
             @if let Some(listener) = listener {
-                dt { "Port" } dd { (listener.port()) " (" (transport) ")" @if urls.len() > 1 { span.soft { (say!(language, " on {node}", " auf {node}")) } } }
+                dt { "Port" } dd { (listener.port()) " (" (transport) ")" @if urls.len() > 1 { span.soft { (say!(language, app_on_node, node)) } } }
             }
-            dt { (language.say("Authentication", "Verfahren")) } dd { "PAP" }
-            dt { "Timeout" } dd { (language.say("At least 15 seconds", "Mindestens 15 Sekunden")) }
+            dt { (language.say(msg::app_authentication)) } dd { "PAP" }
+            dt { "Timeout" } dd { (language.say(msg::app_at_least_15_seconds)) }
         }
     }
 }

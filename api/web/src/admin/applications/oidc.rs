@@ -1,56 +1,56 @@
 //! The parts of the pages and the form that only OpenID Connect applications have.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::record::{OidcClientV1, SigningAlgorithm};
+use tessera_texts::{Language, msg};
 
 use crate::admin::forms::Control::{Choice, Lines, Number, Text};
 use crate::admin::forms::{Control, Field, Group};
 
 const fn client_type(language: Language, is_public: bool) -> &'static str {
     match is_public {
-        false => language.say("Confidential, with a secret", "Vertraulich, mit Secret"),
-        true => language.say("Public, without a secret", "Öffentlich, ohne Secret"),
+        false => language.say(msg::app_confidential_with_secret),
+        true => language.say(msg::app_public_without_secret),
     }
 }
 
 const fn email_state(language: Language, is_verified: bool) -> &'static str {
     match is_verified {
-        false => language.say("Not reported as verified", "Nicht als bestätigt gemeldet"),
-        true => language.say("Reported as verified", "Als bestätigt gemeldet"),
+        false => language.say(msg::app_not_reported_as_verified),
+        true => language.say(msg::app_reported_as_verified),
     }
 }
 
 const fn email_claim(language: Language, is_sent: bool) -> &'static str {
     match is_sent {
-        false => language.say("Not sent", "Nicht gesendet"),
-        true => language.say("Sent to the application", "An die Anwendung gesendet"),
+        false => language.say(msg::app_not_sent),
+        true => language.say(msg::app_sent_application),
     }
 }
 
 const fn refresh_state(language: Language, is_on: bool) -> &'static str {
-    if is_on { language.say("On", "Ein") } else { language.say("Off", "Aus") }
+    if is_on { language.say(msg::app_on) } else { language.say(msg::app_off) }
 }
 
 /// Renders rows of a description list.
 pub(super) fn facts(language: Language, client: &OidcClientV1) -> Html {
     html! {
-        @for uri in &client.redirect_uris { dt { (language.say("Redirect URI", "Redirect-URI")) } dd.code { (uri) } }
-        @for uri in &client.logout_uris { dt { (language.say("Logout URI", "Logout-URI")) } dd.code { (uri) } }
-        dt { (language.say("Client type", "Client-Typ")) } dd { (client_type(language, client.is_public)) }
-        dt { (language.say("Email addresses", "E-Mail-Adressen")) }
+        @for uri in &client.redirect_uris { dt { (language.say(msg::app_redirect_uri)) } dd.code { (uri) } }
+        @for uri in &client.logout_uris { dt { (language.say(msg::app_logout_uri)) } dd.code { (uri) } }
+        dt { (language.say(msg::app_client_type)) } dd { (client_type(language, client.is_public)) }
+        dt { (language.say(msg::app_email_addresses)) }
         dd { (if client.options.omits_email { email_claim(language, false) } else { email_state(language, client.email_verified) }) }
-        dt { (language.say("Claimed groups", "Gemeldete Gruppen")) }
+        dt { (language.say(msg::app_claimed_groups)) }
         dd {
             @match client.options.claimed_groups.as_deref() {
-                None => (language.say("All", "Alle")),
-                Some([]) => (language.say("None", "Keine")),
+                None => (language.say(msg::common_all)),
+                Some([]) => (language.say(msg::common_none)),
                 Some(groups) => (groups.iter().map(|group| &*group.name).collect::<Vec<_>>().join(", ")),
             }
         }
-        dt { (language.say("Refresh tokens", "Refresh-Token")) } dd { (refresh_state(language, client.options.has_refresh_tokens)) }
-        dt { (language.say("Token lifetime", "Token-Gültigkeit")) } dd { (client.options.token_lifetime()) " s" }
+        dt { (language.say(msg::app_refresh_tokens)) } dd { (refresh_state(language, client.options.has_refresh_tokens)) }
+        dt { (language.say(msg::app_token_lifetime)) } dd { (client.options.token_lifetime()) " s" }
     }
 }
 
@@ -60,12 +60,12 @@ pub(super) fn client_settings(language: Language, entry: &ApplicationEntry) -> H
         dl.facts {
             @if let Some(issuer) = &entry.issuer {
                 dt { "Issuer" } dd.code { (issuer) }
-                dt { (language.say("Discovery URL", "Discovery-URL")) } dd.code { (issuer) "/.well-known/openid-configuration" }
+                dt { (language.say(msg::app_discovery_url)) } dd.code { (issuer) "/.well-known/openid-configuration" }
             }
-            dt { (language.say("Client ID", "Client-ID")) } dd.code { (entry.application.name) }
+            dt { (language.say(msg::app_client_id)) } dd.code { (entry.application.name) }
             dt { "Scopes" } dd.code { "openid profile email groups" }
-            dt { (language.say("Signature", "Signatur")) } dd { (client.algorithm.name()) }
-            dt { "PKCE" } dd { "S256, " (if client.is_public { language.say("required", "erforderlich") } else { language.say("recommended", "empfohlen") }) }
+            dt { (language.say(msg::common_signature)) } dd { (client.algorithm.name()) }
+            dt { "PKCE" } dd { "S256, " (if client.is_public { language.say(msg::app_required) } else { language.say(msg::app_recommended) }) }
         }
     }
 }
@@ -75,47 +75,50 @@ pub(super) fn fields(
     client: &OidcClientV1,
     claimed_groups: String,
 ) -> [Group<'static>; 2] {
-    let say = |english, german| language.say(english, german);
+    let say = |text| language.say(text);
     let switch = |label: fn(Language, bool) -> &'static str| {
         Control::either(label(language, false), label(language, true))
     };
     let main = [
-        Field::new("redirect_uris", say("Redirect URIs", "Redirect-URIs"), Lines).value(client.redirect_uris.join("\n")).main().help(say(
-            "The exact callback URLs, one per line, such as https://wiki.example.com/callback",
-            "Die genauen Callback-URLs, eine pro Zeile, etwa https://wiki.example.com/callback",
-        )),
-        Field::new("claim_groups", say("Claimed groups", "Gemeldete Gruppen"), Text).value(claimed_groups).help(say(
-            "The groups by which the application grants rights, separated by commas. * sends all.",
-            "Die Gruppen, nach denen die Anwendung Rechte vergibt, durch Kommas getrennt. * sendet alle.",
-        )),
-        Field::new("claim_email", say("Email claim", "E-Mail-Claim"), switch(email_claim)).on(!client.options.omits_email).help(say(
-            "Applications may link accounts by address, so send it only if users cannot change their own.",
-            "Anwendungen verknüpfen Konten teils über die Adresse. Senden Sie sie nur, wenn Benutzer die eigene nicht ändern können.",
-        )),
+        Field::new("redirect_uris", say(msg::app_redirect_uris), Lines)
+            .value(client.redirect_uris.join("\n"))
+            .main()
+            .help(say(msg::app_exact_callback_urls_one)),
+        Field::new("claim_groups", say(msg::app_claimed_groups), Text)
+            .value(claimed_groups)
+            .help(say(msg::app_groups_by_which_application)),
+        Field::new("claim_email", say(msg::app_email_claim), switch(email_claim))
+            .on(!client.options.omits_email)
+            .help(say(msg::app_applications_may_link_accounts)),
     ];
     [Group::new(main).class("question for-oidc"), options(language, client)]
 }
 
 fn options(language: Language, client: &OidcClientV1) -> Group<'static> {
-    let (say, options) = (|english, german| language.say(english, german), &client.options);
+    let (say, options) = (|text| language.say(text), &client.options);
     let switch = |label: fn(Language, bool) -> &'static str| {
         Control::either(label(language, false), label(language, true))
     };
     let algorithms =
         Choice(SigningAlgorithm::ALL.map(|algorithm| (algorithm.name(), algorithm.name())).into());
     let fields = [
-        Field::new("logout_uris", say("Logout URIs", "Logout-URIs"), Lines).value(client.logout_uris.join("\n"))
-            .help(say("Where users may return after signing out.", "Wohin Benutzer nach dem Abmelden zurückkehren dürfen.")),
-        Field::new("public", say("Client type", "Client-Typ"), switch(client_type)).on(client.is_public)
-            .help(say("Choose public only for an app that runs on the user’s device.", "Öffentlich ist nur für Apps gedacht, die auf dem Gerät des Benutzers laufen.")),
-        Field::new("email_verified", say("Email addresses", "E-Mail-Adressen"), switch(email_state)).on(client.email_verified)
-            .help(say("Report them as verified only if users cannot change their own in the directory.",
-                        "Melden Sie sie nur als bestätigt, wenn Benutzer die eigene im Verzeichnis nicht ändern können.")),
-        Field::new("refresh_tokens", say("Refresh tokens", "Refresh-Token"), switch(refresh_state)).on(options.has_refresh_tokens)
-            .help(say("With them, the application notices when a user loses access.", "Damit bemerkt die Anwendung, wenn ein Benutzer den Zugriff verliert.")),
-        Field::new("token_lifetime", say("Token lifetime in seconds", "Token-Gültigkeit in Sekunden"), Number).value(options.token_lifetime().to_string()),
-        Field::new("algorithm", say("Signature", "Signatur"), algorithms).value(client.algorithm.name())
-            .help(say("ES256 is faster, but not every client supports it.", "ES256 ist schneller, wird aber nicht von jedem Client unterstützt.")),
+        Field::new("logout_uris", say(msg::app_logout_uris), Lines)
+            .value(client.logout_uris.join("\n"))
+            .help(say(msg::app_where_users_may_return)),
+        Field::new("public", say(msg::app_client_type), switch(client_type))
+            .on(client.is_public)
+            .help(say(msg::app_choose_public_only_for)),
+        Field::new("email_verified", say(msg::app_email_addresses), switch(email_state))
+            .on(client.email_verified)
+            .help(say(msg::app_report_them_as_verified)),
+        Field::new("refresh_tokens", say(msg::app_refresh_tokens), switch(refresh_state))
+            .on(options.has_refresh_tokens)
+            .help(say(msg::app_with_them_application_notices)),
+        Field::new("token_lifetime", say(msg::app_token_lifetime_in_seconds), Number)
+            .value(options.token_lifetime().to_string()),
+        Field::new("algorithm", say(msg::common_signature), algorithms)
+            .value(client.algorithm.name())
+            .help(say(msg::app_es256_faster_but_not)),
     ];
     let is_customized = client.is_public
         || client.email_verified
@@ -125,5 +128,5 @@ fn options(language: Language, client: &OidcClientV1) -> Group<'static> {
         || client.algorithm != SigningAlgorithm::default();
     Group::new(fields)
         .class("question for-oidc")
-        .collapsible(say("More client options", "Weitere Client-Optionen"), is_customized)
+        .collapsible(say(msg::app_more_client_options), is_customized)
 }

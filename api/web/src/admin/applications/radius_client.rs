@@ -3,9 +3,7 @@
 use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
-use tessera_api_http::say;
 use tessera_api_ops::radius_clients::read;
 use tessera_core::configuration::Configuration;
 use tessera_core::configuration::application::Application;
@@ -14,6 +12,7 @@ use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::record::{ApplicationKind, Key};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::secret::SecretText;
+use tessera_texts::{Language, msg, say};
 
 use super::connection::{radius_settings, secret_page};
 use super::{LIST_URL, task_page, url};
@@ -45,8 +44,8 @@ pub(super) async fn page(
         }
     }
     let title = match client {
-        Some(client) => say!(language, "Edit {}", "{} bearbeiten", client.name),
-        None => say!(language, "New RADIUS client", "Neuer RADIUS-Client"),
+        Some(client) => say!(language, app_edit_name, name = client.name),
+        None => say!(language, app_new_radius_client),
     };
     let has_realm = application.is_none_or(|application| application.record.is_linotp());
     let (id, configuration) =
@@ -57,13 +56,12 @@ pub(super) async fn page(
         (editor.not_saved(&table, &format!("{page}?ask=client&id={}", url_encode(id))))
         @if client.is_none() {
             p.soft {
-                (language.say("Policies alone govern a client added here, so a token without a PIN may be enough to log in. ",
-                    "Für einen hier angelegten Client gelten nur die Richtlinien; ein Token ohne PIN kann also zur Anmeldung genügen. "))
-                a href={ (LIST_URL) "?ask=create" } { (language.say("Add an application to require two factors.", "Eine Anwendung verlangt zwei Faktoren.")) }
+                (language.say(msg::app_policies_alone_govern_client))
+                a href={ (LIST_URL) "?ask=create" } { (language.say(msg::app_add_application_require_two)) }
             }
         }
         (editor.fields(&table))
-        (dialog_buttons(language, "main", "save", language.say("Save", "Speichern"), &page))
+        (dialog_buttons(language, "main", "save", language.say(msg::common_save), &page))
     };
     Ok(task_page(ctx, &title, &editor.form(&page, "question", &content)))
 }
@@ -86,55 +84,33 @@ fn fields<'a>(
     client: Option<&RadiusClientEntry>,
     has_realm: bool,
 ) -> Group<'a> {
-    let say = |english, german| language.say(english, german);
+    let say = |text| language.say(text);
     let names = configuration.realms.keys().map(|name| name.as_str()).filter(|name| *name != ADMIN_REALM);
-    let mut realms =
-        vec![("", say("From the username, or the default realm", "Aus Benutzername, sonst Standard"))];
+    let mut realms = vec![("", say(msg::app_from_username_or_default))];
     realms.extend(names.map(|name| (name, name)));
     let (name, secret_help) = match client {
-        Some(client) => (
-            Field::hidden("name", client.name.as_str()),
-            say("Leave empty to keep the current secret.", "Leer lassen, um das bisherige zu behalten."),
-        ),
+        Some(client) => (Field::hidden("name", client.name.as_str()), say(msg::app_leave_empty_keep_current)),
         None => (
-            Field::new("name", "Name", Text).help(say(
-                "A name without spaces, such as office-vpn. Shown in the audit log.",
-                "Ein Name ohne Leerzeichen, etwa buero-vpn. Erscheint im Audit-Log.",
-            )),
-            say("Leave empty to generate one.", "Leer lassen, um eines zu erzeugen."),
+            Field::new("name", "Name", Text).help(say(msg::app_name_without_spaces_such)),
+            say(msg::common_leave_empty_generate_one),
         ),
     };
-    let unsigned = say(
-        "Allow requests without a Message-Authenticator (legacy devices)",
-        "Anfragen ohne Message-Authenticator erlauben (ältere Geräte)",
-    );
-    let accounting = say(
-        "Record sessions in the audit log (accounting)",
-        "Sitzungen im Audit-Log protokollieren (Accounting)",
-    );
+    let unsigned = say(msg::app_allow_requests_without_message);
+    let accounting = say(msg::app_record_sessions_in_audit);
     let fields = [
         name,
-        Field::new("address", say("Addresses", "Adressen"), Text)
+        Field::new("address", say(msg::common_addresses), Text)
             .values(client.map(|client| client.addresses().join(", ")))
-            .help(say(
-                "Source IP addresses or networks, such as 192.0.2.10, 10.1.0.0/16",
-                "IP-Adressen oder Netze des Clients, etwa 192.0.2.10, 10.1.0.0/16",
-            )),
+            .help(say(msg::app_source_ip_addresses_or)),
         Field::new("nas_identifier", "NAS-Identifier", Text)
             .values(client.and_then(|client| client.options.nas_identifier.as_deref()))
-            .help(say(
-                "Only needed if several clients share an address.",
-                "Nur nötig, wenn mehrere Clients dieselbe Adresse haben.",
-            )),
+            .help(say(msg::app_only_needed_if_several)),
         Field::new("realm", "Realm", Choice(realms))
             .values(client.and_then(|client| Some(client.record.realm.as_ref()?.as_str()))),
-        Field::new("secret", say("Shared secret", "Shared Secret"), Secret).help(secret_help),
-        Field::new("certificate", say("Certificate hostname", "Hostname im Zertifikat"), Text)
+        Field::new("secret", say(msg::common_shared_secret), Secret).help(secret_help),
+        Field::new("certificate", say(msg::app_certificate_hostname), Text)
             .values(client.and_then(RadiusClientEntry::certificate))
-            .help(say(
-                "Only for RADIUS over TLS, instead of a secret.",
-                "Nur für RADIUS über TLS, statt eines Shared Secrets.",
-            )),
+            .help(say(msg::app_only_for_radius_over)),
         Field::new("allow_unsigned", unsigned, Checkbox)
             .on(client.is_some_and(|client| client.record.allows_unsigned)),
         Field::new("record_accounting", accounting, Checkbox)

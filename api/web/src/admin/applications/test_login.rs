@@ -3,15 +3,14 @@
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
-use tessera_api_http::say;
 use tessera_api_ops::applications::run_test;
 use tessera_api_ops::audit::labels::reason_label;
 use tessera_api_ops::radius_clients::{self, RadiusTestResult};
 use tessera_core::audit::detail::Detail;
 use tessera_core::configuration::application::Application;
 use tessera_core::record::FirstFactor;
+use tessera_texts::{Language, msg, say};
 
 use super::{task_page, url};
 use crate::admin::context::AdminContext;
@@ -41,43 +40,38 @@ pub(super) async fn page(
     }
     let state = result.iter().flat_map(|result| &result.attributes).find(|[name, _]| name == "State");
     let label = match record.first_factor {
-        _ if state.is_some() => language.say("Response", "Antwort"),
-        _ if record.is_linotp() => {
-            language.say("PIN or password, and the code", "PIN oder Passwort und Code")
-        }
-        FirstFactor::Password => language.say("Password, followed by the code", "Passwort, gefolgt vom Code"),
-        FirstFactor::Pin => language.say("PIN, followed by the code", "PIN, gefolgt vom Code"),
+        _ if state.is_some() => language.say(msg::common_response),
+        _ if record.is_linotp() => language.say(msg::app_pin_or_password_and),
+        FirstFactor::Password => language.say(msg::app_password_followed_by_code),
+        FirstFactor::Pin => language.say(msg::app_pin_followed_by_code),
         FirstFactor::Application => "Code",
     };
-    let help = language.say(
-        "This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
-        "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch.",
-    );
+    let help = language.say(msg::common_real_login_uses_up);
     let content = html! {
         @if let Some(result) = &result { (result_note(language, result)) }
         @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
         (hidden_input("name", client.map_or(name, |client| client.as_str())))
         @if let Some([_, state]) = state { (hidden_input("state", state)) }
-        (field("user", language.say("Username", "Benutzername"), "", None, &verbatim_input("user", call.params.text("user").unwrap_or_default())))
+        (field("user", language.say(msg::common_username), "", None, &verbatim_input("user", call.params.text("user").unwrap_or_default())))
         (field("pass", label, help, None, &password_input("pass")))
         @if client.is_some() {
-            (field("nas_identifier", "NAS-Identifier", language.say("Defaults to the client’s NAS-Identifier.", "Leer lassen, um den des Clients zu verwenden."),
+            (field("nas_identifier", "NAS-Identifier", language.say(msg::app_defaults_clients_nas_identifier),
                 None, &verbatim_input("nas_identifier", call.params.text("nas_identifier").unwrap_or_default())))
         }
         div.buttons {
-            button.button.main name="action" value="try" { (language.say("Log in", "Anmelden")) }
-            (button("", &url(name), None, language.say("Back", "Zurück")))
+            button.button.main name="action" value="try" { (language.say(msg::app_log_in)) }
+            (button("", &url(name), None, language.say(msg::common_back)))
         }
     };
-    let title = say!(language, "Test a login at {name}", "Anmeldung bei {name} testen");
+    let title = say!(language, app_test_login_at_name, name);
     Ok(task_page(ctx, &title, &Form { action: &url(name), csrf: &ctx.csrf }.wrap("question", &content)))
 }
 
 fn result_note(language: Language, result: &RadiusTestResult) -> Html {
     let (tone, title) = match result.reply {
-        "Access-Accept" => (Tone::Success, language.say("Accepted", "Erfolgreich")),
-        "Access-Challenge" => (Tone::Info, language.say("Second step required", "Zweiter Schritt nötig")),
-        _ => (Tone::Error, language.say("Rejected", "Abgelehnt")),
+        "Access-Accept" => (Tone::Success, language.say(msg::common_accepted)),
+        "Access-Challenge" => (Tone::Info, language.say(msg::app_second_step_required)),
+        _ => (Tone::Error, language.say(msg::common_rejected)),
     };
     html! {
         div.note.(tone.class()) role="status" {

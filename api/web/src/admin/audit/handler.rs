@@ -9,6 +9,7 @@ use tessera_core::audit::action::ActionClass;
 use tessera_core::audit::search::Query;
 use tessera_core::time::UnixMillis;
 use tessera_node::audit::CheckedAuditRow;
+use tessera_texts::msg;
 
 use super::view::{AuditPage, Row};
 use super::{login_filter, recent_events};
@@ -57,7 +58,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         pager: Pager { page, size: ROWS_PER_PAGE, total: found.total },
         until: until.unwrap_or(newest),
     };
-    let title = ctx.language.say("Audit log", "Audit-Log");
+    let title = ctx.language.say(msg::common_audit_log);
     Ok(ctx.page_with_flash(&call, title, &content.render(ctx.language)))
 }
 

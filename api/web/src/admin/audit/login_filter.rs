@@ -1,11 +1,11 @@
 //! Renders the audit log filter that is applied when following a link from the dashboard.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_api_ops::audit::labels::reason_label;
 use tessera_api_ops::audit::login_filter::LoginFilter;
 use tessera_core::audit::login_outcome::LoginOutcome;
 use tessera_core::time::UnixMillis;
+use tessera_texts::{Language, msg};
 
 use crate::components::Timestamp;
 
@@ -16,8 +16,8 @@ pub(super) fn render(
     localize: impl Fn(UnixMillis) -> Timestamp,
 ) -> Html {
     let outcome = match filter.outcome {
-        LoginOutcome::Accepted => language.say("Accepted logins", "Erfolgreiche Anmeldungen"),
-        LoginOutcome::Rejected(None) => language.say("Rejected logins", "Abgelehnte Anmeldungen"),
+        LoginOutcome::Accepted => language.say(msg::common_accepted_logins),
+        LoginOutcome::Rejected(None) => language.say(msg::common_rejected_logins),
         LoginOutcome::Rejected(Some(reason)) => reason_label(language, reason),
     };
     html! {
@@ -27,8 +27,8 @@ pub(super) fn render(
             @if !filter.realms.is_empty() { " · " (filter.realms.join(", ")) }
             @if let Some(since) = filter.since { " · " (localize(since).render_long(language)) }
             @if let Some(before) = filter.before { " – " (localize(before).render_long(language)) }
-            @if filter.since.is_some() && filter.before.is_none() { " – " (language.say("now", "jetzt")) }
-            " · " a href="/manage/audit" { (language.say("Clear filter", "Filter entfernen")) }
+            @if filter.since.is_some() && filter.before.is_none() { " – " (language.say(msg::audit_now)) }
+            " · " a href="/manage/audit" { (language.say(msg::audit_clear_filter)) }
         }
     }
 }

@@ -1,12 +1,11 @@
 //! Renders the audit log, newest entry first.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::audit::search_form::{EventFilter, Search, TimeFilter};
 use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::login_method::{LoginMethod, ONE_FACTOR};
 use tessera_core::audit::search::timestamp;
+use tessera_texts::{Language, msg, say};
 
 use crate::components::audit_event::EventKind;
 use crate::components::audit_event::method_label;
@@ -44,7 +43,7 @@ pub(crate) struct Row {
 impl Row {
     /// Returns true if this entry can be collapsed with the preceding one.
     fn is_repeat_of(&self, earlier: &Self) -> bool {
-        let english = Language::English;
+        let english = Language::En;
         // A bulk action on many tokens is shown as one line.
         let same_target =
             self.target == earlier.target || (self.is_token_action() && earlier.is_token_action());
@@ -92,7 +91,7 @@ impl AuditPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work {
-                div.head { h1 { (language.say("Audit log", "Audit-Log")) } }
+                div.head { h1 { (language.say(msg::common_audit_log)) } }
                 (self.form(language))
                 div #found {
                     input type="hidden" form="seek" name="show" value=(self.search.events.code());
@@ -108,14 +107,14 @@ impl AuditPage<'_> {
                     }
                 }
                 @if self.lost_rows.is_none() {
-                    p.problem { (language.say("Failed to check whether the log is complete.", "Ob das Log vollständig ist, ließ sich nicht prüfen.")) }
+                    p.problem { (language.say(msg::audit_failed_check_whether_log)) }
                 }
                 @if let Some(oldest) = &self.oldest {
                     p.soft.small {
-                        (say!(language, "The log reaches back to {oldest}.", "Das Log reicht zurück bis {oldest}."))
+                        (say!(language, audit_log_reaches_back_oldest, oldest))
                         @if let Some(lost_rows @ 1..) = self.lost_rows {
                             " " a href="/manage/audit?q=audit/gap" {
-                                (say!(language, "Lost entries: {0}", "Verlorene Einträge: {0}", language.number(lost_rows)))
+                                (say!(language, audit_lost_entries_count, count = lost_rows))
                             }
                         }
                     }
@@ -129,8 +128,8 @@ impl AuditPage<'_> {
             self.search;
         let time_options = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
         let groups = [
-            ("", language.say("Any method", "Jede Methode")),
-            (ONE_FACTOR, language.say("One factor only", "Nur ein Faktor")),
+            ("", language.say(msg::audit_any_method)),
+            (ONE_FACTOR, language.say(msg::audit_one_factor_only)),
         ];
         let methods: Vec<_> = groups
             .into_iter()
@@ -143,52 +142,52 @@ impl AuditPage<'_> {
             form.filters.seek #seek role="search" action="/manage/audit" data-live="found" {
                 div.search {
                     (Icon::Search)
-                    input.input type="search" name="q" value=(text) aria-label=(language.say("Search", "Suchen"))
-                        placeholder=(language.say("Username, serial, IP address or action", "Benutzername, Seriennummer, IP-Adresse oder Aktion"))
+                    input.input type="search" name="q" value=(text) aria-label=(language.say(msg::common_search))
+                        placeholder=(language.say(msg::audit_username_serial_ip_address))
                         autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[text.is_empty()];
                     kbd aria-hidden="true" { "/" }
                 }
                 label.span {
-                    span.hidden { (language.say("Time", "Zeit")) }
+                    span.hidden { (language.say(msg::common_time)) }
                     (dropdown("time", &time_options, time.code()))
                 }
                 label.span {
-                    span.hidden { (language.say("Method", "Methode")) }
+                    span.hidden { (language.say(msg::common_method)) }
                     (dropdown("method", &methods, method))
                 }
                 label.span {
-                    span.hidden { (language.say("Only this user", "Nur dieser Benutzer")) }
-                    input.input type="search" name="owner" value=(owner) placeholder=(language.say("Only this user: name@realm", "Nur dieser Benutzer: Name@Realm"))
+                    span.hidden { (language.say(msg::audit_only_user)) }
+                    input.input type="search" name="owner" value=(owner) placeholder=(language.say(msg::audit_only_user_name_realm))
                         autocomplete="off" autocapitalize="none" spellcheck="false";
                 }
                 div.days {
-                    (day("from", language.say("From", "Von"), from))
-                    (day("to", language.say("to", "bis"), to))
+                    (day("from", language.say(msg::common_from), from))
+                    (day("to", language.say(msg::audit_to), to))
                 }
                 label.tick {
                     input type="checkbox" name="looked" value="true" checked[*include_reads];
-                    span { (language.say("Include read-only events", "Lesezugriffe einbeziehen")) }
+                    span { (language.say(msg::audit_include_read_only_events)) }
                 }
                 @if !owner_realm.is_empty() {
                     label.tick {
                         input type="checkbox" name="owner_realm" value=(owner_realm) checked;
-                        span { (language.say("Only in the realm ", "Nur im Realm ")) (owner_realm) }
+                        span { (language.say(msg::audit_only_in_realm)) (owner_realm) }
                     }
                 }
                 @if !application.is_empty() {
                     label.tick {
                         input type="checkbox" name="application" value=(application) checked;
-                        span { (language.say("Only logins at ", "Nur Anmeldungen bei ")) (application) }
+                        span { (language.say(msg::audit_only_logins_at)) (application) }
                     }
                 }
-                noscript { button.button { (language.say("Search", "Suchen")) } }
+                noscript { button.button { (language.say(msg::common_search)) } }
             }
         }
     }
 
     fn chips(&self, language: Language) -> Html {
         html! {
-            nav.chips aria-label=(language.say("Filter", "Filter")) {
+            nav.chips aria-label=(language.say(msg::common_filter)) {
                 @for show in EventFilter::ALL {
                     a.chip href=(self.url(show)) aria-current=[(show == self.search.events).then_some("true")] data-part="found" {
                         (show.label(language))
@@ -208,9 +207,9 @@ impl AuditPage<'_> {
         );
         html! {
             div.buttons {
-                button.button.follow type="button" data-follow aria-pressed="false" { (language.say("Follow", "Mitlesen")) }
+                button.button.follow type="button" data-follow aria-pressed="false" { (language.say(msg::audit_follow)) }
                 @if !self.rows.is_empty() {
-                    a.button href=(export) download="audit.csv" { (language.say("Export CSV", "CSV exportieren")) }
+                    a.button href=(export) download="audit.csv" { (language.say(msg::common_export_csv)) }
                 }
             }
         }
@@ -219,17 +218,14 @@ impl AuditPage<'_> {
     fn empty_state(&self, language: Language) -> Html {
         html! {
             div.empty {
-                h2 { (language.say("No matching events", "Keine Treffer")) }
+                h2 { (language.say(msg::audit_no_matching_events)) }
                 p.soft {
                     @if !self.search.owner.is_empty() && self.search.owner_realm.is_empty() && !self.search.owner.contains('@') {
-                        (language.say("A name without @realm means the user in the default realm.",
-                            "Ein Name ohne @Realm meint den Benutzer im Standard-Realm."))
+                        (language.say(msg::audit_name_without_realm_means))
                     } @else if self.search.include_reads {
-                        (language.say("The search covers usernames, serials, IP addresses, actions and notes.",
-                            "Durchsucht wurden Benutzernamen, Seriennummern, IP-Adressen, Aktionen und Anmerkungen."))
+                        (language.say(msg::audit_search_covers_usernames_serials))
                     } @else {
-                        (language.say("Read-only events are hidden.",
-                            "Lesezugriffe sind ausgeblendet."))
+                        (language.say(msg::audit_read_only_events_hidden))
                     }
                 }
             }
@@ -241,9 +237,9 @@ impl AuditPage<'_> {
 fn column_heads(language: Language) -> Html {
     html! {
         div.columns.soft.small aria-hidden="true" {
-            span { (language.say("Time", "Zeit")) }
-            span { (language.say("User", "Benutzer")) }
-            span { (language.say("Event", "Ereignis")) }
+            span { (language.say(msg::common_time)) }
+            span { (language.say(msg::common_user)) }
+            span { (language.say(msg::audit_event)) }
             span { "Details" }
             span.from { "Client" }
         }
@@ -256,8 +252,8 @@ fn day_section(language: Language, rows: &[Row]) -> Html {
         section.day {
             h2 {
                 @match timestamp.day {
-                    RelativeDay::Today => (language.say("Today", "Heute")),
-                    RelativeDay::Yesterday => (language.say("Yesterday", "Gestern")),
+                    RelativeDay::Today => (language.say(msg::common_today)),
+                    RelativeDay::Yesterday => (language.say(msg::audit_yesterday)),
                     RelativeDay::ThisYear { .. } | RelativeDay::Other { .. } => (timestamp.render_short(language)),
                 }
             }
@@ -283,7 +279,7 @@ fn line(language: Language, row: &Row, repeat_note: Option<&str>) -> Html {
             span.what {
                 (row.kind.style().badge(&label))
                 @if let Some(repeat_note) = repeat_note { " " span.soft { (repeat_note) } }
-                @if !row.is_verified { " " (StatusStyle::Error.badge(&language.say("not signed", "nicht signiert"))) }
+                @if !row.is_verified { " " (StatusStyle::Error.badge(&language.say(msg::audit_not_signed))) }
             }
             span.about.soft { @if repeat_note.is_none() || !row.is_token_action() { (row.target) } }
             span.from.soft { (row.client) }
@@ -306,7 +302,7 @@ fn single_row(language: Language, row: &Row) -> Html {
 fn collapsed_rows(language: Language, rows: &[Row]) -> Html {
     let (Some(newest), Some(oldest)) = (rows.first(), rows.last()) else { return html! {} };
     let (count, span) = (rows.len(), format_duration(language, newest.at.saturating_sub(oldest.at)));
-    let repeat_note = say!(language, "{count} times in {span}", "{count}-mal in {span}");
+    let repeat_note = say!(language, audit_count_times_in_span, count, span);
     html! {
         li {
             details {
@@ -319,10 +315,10 @@ fn collapsed_rows(language: Language, rows: &[Row]) -> Html {
 
 fn format_duration(language: Language, seconds: u64) -> String {
     match seconds {
-        0 | 1 => language.say("one second", "einer Sekunde").to_owned(),
-        2..120 => say!(language, "{seconds} seconds", "{seconds} Sekunden"),
-        120..7200 => say!(language, "{0} minutes", "{0} Minuten", seconds / 60),
-        _ => say!(language, "{0} hours", "{0} Stunden", seconds / 3600),
+        0 | 1 => language.say(msg::audit_one_second).to_owned(),
+        2..120 => say!(language, audit_seconds_seconds, seconds),
+        120..7200 => say!(language, audit_seconds_minutes, seconds = seconds / 60),
+        _ => say!(language, audit_seconds_hours, seconds = seconds / 3600),
     }
 }
 
@@ -330,18 +326,18 @@ fn columns(language: Language, row: &Row) -> Html {
     let (stored, date) = (&row.stored, timestamp(row.stored.at));
     // Each tuple is (label, export column name, value).
     let all: [(&str, &str, &str); 12] = [
-        (language.say("Time", "Zeit"), "date", &date),
-        (language.say("Action", "Aktion"), "action", &stored.action),
-        (language.say("Details", "Details"), "action_detail", &stored.action_detail),
-        (language.say("Notes", "Anmerkungen"), "info", &stored.info),
-        (language.say("Token", "Token"), "serial", &stored.serial),
-        (language.say("Type", "Typ"), "token_type", &stored.token_type),
-        (language.say("User", "Benutzer"), "user", &stored.user),
+        (language.say(msg::common_time), "date", &date),
+        (language.say(msg::audit_action), "action", &stored.action),
+        (language.say(msg::audit_details), "action_detail", &stored.action_detail),
+        (language.say(msg::audit_notes), "info", &stored.info),
+        (language.say(msg::common_token), "serial", &stored.serial),
+        (language.say(msg::common_type), "token_type", &stored.token_type),
+        (language.say(msg::common_user), "user", &stored.user),
         ("Realm", "realm", &stored.realm),
         ("Administrator", "administrator", &stored.administrator),
-        (language.say("Client", "Client"), "client", &stored.client),
-        (language.say("Node", "Knoten"), "linotp_server", &stored.server),
-        (language.say("Request", "Anfrage"), "X-Request-Id", &stored.request_id),
+        (language.say(msg::audit_client), "client", &stored.client),
+        (language.say(msg::common_node), "linotp_server", &stored.server),
+        (language.say(msg::audit_request), "X-Request-Id", &stored.request_id),
     ];
     let link = |code: &str, text: &str| match code {
         "serial" if !text.contains(' ') => Some(format!("/manage/tokens/{}", url_encode(text))),
@@ -357,16 +353,16 @@ fn columns(language: Language, row: &Row) -> Html {
                 dt { (name) " " code { (code) } }
                 dd { @if let Some(address) = link(code, text) { a href=(address) { (text) } } @else { (text) } }
             }
-            dt { (language.say("Signature", "Signatur")) " " code { "sig_check" } }
+            dt { (language.say(msg::common_signature)) " " code { "sig_check" } }
             dd {
                 @if row.is_verified {
-                    (StatusStyle::Healthy.badge(&language.say("Valid", "Gültig")))
+                    (StatusStyle::Healthy.badge(&language.say(msg::audit_valid)))
                 } @else {
-                    (StatusStyle::Error.badge(&language.say("Invalid or missing", "Ungültig oder nicht vorhanden")))
+                    (StatusStyle::Error.badge(&language.say(msg::audit_invalid_or_missing)))
                     " " code { "tessera audit verify" }
                 }
             }
-            dt { (language.say("Number", "Nummer")) " " code { "number" } }
+            dt { (language.say(msg::audit_number)) " " code { "number" } }
             dd { (row.number) }
         }
     }
@@ -414,17 +410,17 @@ mod tests {
     fn collapses_repeated_entries() {
         let wrong_otp = |at| row(at, EventKind::Failed(FailureReason::WrongOtp), "T1");
         let rows = [wrong_otp(41), wrong_otp(20), wrong_otp(1), row(0, EventKind::LoggedIn(None), "T1")];
-        let english = page(&rows, Language::English);
+        let english = page(&rows, Language::En);
         assert!(english.contains("3 times in 40 seconds"), "{english}");
         assert_eq!(english.matches("Logged in").count(), 1);
-        assert!(page(&rows, Language::German).contains("3-mal in 40 Sekunden"));
+        assert!(page(&rows, Language::De).contains("3-mal in 40 Sekunden"));
         for others in [
             [wrong_otp(5000), wrong_otp(1)],
             [wrong_otp(2), row(1, EventKind::Failed(FailureReason::WrongOtp), "T2")],
             [wrong_otp(2), Row { actor: "bob".to_owned(), ..wrong_otp(1) }],
             [wrong_otp(2), Row { is_verified: false, ..wrong_otp(1) }],
         ] {
-            assert!(!page(&others, Language::English).contains("times in"), "{others:?}");
+            assert!(!page(&others, Language::En).contains("times in"), "{others:?}");
         }
     }
 
@@ -439,15 +435,15 @@ mod tests {
             row(at, kind, serial)
         };
         let (one, other) = ("T1", "T2");
-        let both = page(&[disabled(2, one, true), disabled(2, other, true)], Language::English);
+        let both = page(&[disabled(2, one, true), disabled(2, other, true)], Language::En);
         assert!(both.contains("2 times in one second"), "{both}");
-        let refused = page(&[disabled(2, one, false), disabled(2, other, false)], Language::English);
+        let refused = page(&[disabled(2, one, false), disabled(2, other, false)], Language::En);
         assert!(refused.contains("Token not disabled") && !refused.contains("times in"));
     }
 
     #[test]
     fn links_preserve_the_search_parameters() {
-        let text = page(&[row(1, EventKind::LoggedIn(None), "T1")], Language::English);
+        let text = page(&[row(1, EventKind::LoggedIn(None), "T1")], Language::En);
         for address in [
             "/manage/audit?q=a%20b&amp;show=refused&amp;",
             "/audit/search?q=a%20b&amp;show=logins&amp;looked=false&amp;outform=csv",

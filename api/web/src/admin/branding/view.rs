@@ -1,11 +1,10 @@
 //! Renders the branding form and the list of email templates.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::message::template::Mail;
 use tessera_core::settings::branding::logo::{LOGO_KIB_MAX, LogoError};
 use tessera_core::settings::branding::mail::MailKind;
+use tessera_texts::{Language, msg, say};
 
 use super::mail::view::{mail_name, mail_url};
 use super::setting_field::SettingField;
@@ -25,7 +24,7 @@ pub(super) struct BrandingPage<'a> {
 }
 
 pub(super) const fn invalid_colour(language: Language) -> &'static str {
-    language.say("Enter a colour such as #0b6e4f.", "Geben Sie eine Farbe wie #0b6e4f ein.")
+    language.say(msg::branding_enter_colour_such_as)
 }
 
 impl BrandingPage<'_> {
@@ -36,11 +35,11 @@ impl BrandingPage<'_> {
                 (Tab::Branding.links(language))
                 div.halves {
                     section {
-                        div.head { h2 { (language.say("Appearance", "Aussehen")) } }
+                        div.head { h2 { (language.say(msg::branding_appearance)) } }
                         (self.form(language))
                     }
                     section {
-                        div.head { h2 { (language.say("Email templates", "E-Mail-Vorlagen")) } }
+                        div.head { h2 { (language.say(msg::branding_email_templates)) } }
                         ul.card.items {
                             @for (kind, mail) in self.mails {
                                 li {
@@ -68,37 +67,24 @@ impl BrandingPage<'_> {
                 (hidden_input("csrf_token", self.csrf))
                 fieldset.question disabled[!self.may_write] {
                     @if self.logo_error.is_some() || self.fields.iter().any(|field| field.problem.is_some()) {
-                        p.problem role="alert" { (language.say("Your changes were not saved.", "Ihre Änderungen wurden nicht gespeichert.")) }
+                        p.problem role="alert" { (language.say(msg::branding_changes_not_saved)) }
                     }
-                    (line(name, language.say("Organization name", "Name der Organisation"), language.say(
-                        "Shown in the portal, in emails and, for new tokens, in authenticator apps.",
-                        "Erscheint im Portal, in E-Mails und bei neuen Token in der Authenticator-App.")))
+                    (line(name, language.say(msg::common_organization_name), language.say(msg::branding_shown_in_portal_in)))
                     (self.logo_field(language))
-                    (line(accent, language.say("Accent colour", "Akzentfarbe"), language.say(
-                        "For buttons and links, such as #0b6e4f. It is darkened or lightened where text would be hard to read.",
-                        "Für Schaltflächen und Links, etwa #0b6e4f. Sie wird abgedunkelt oder aufgehellt, wo Text sonst schwer lesbar wäre.")))
-                    (line(banner, "Banner", language.say(
-                        "Optional text at the top of every page, including the sign-in pages.",
-                        "Optionaler Text oben auf jeder Seite, auch vor der Anmeldung.")))
-                    @if self.may_write { div.buttons { button.button.main { (language.say("Save", "Speichern")) } } }
+                    (line(accent, language.say(msg::branding_accent_colour), language.say(msg::branding_for_buttons_and_links)))
+                    (line(banner, "Banner", language.say(msg::branding_optional_text_at_top)))
+                    @if self.may_write { div.buttons { button.button.main { (language.say(msg::common_save)) } } }
                 }
             }
         }
     }
 
     fn logo_field(&self, language: Language) -> Html {
-        let help = say!(
-            language,
-            "PNG, JPEG, GIF, WebP or SVG, up to {LOGO_KIB_MAX} KiB. Shown on a white background.",
-            "PNG, JPEG, GIF, WebP oder SVG, bis {LOGO_KIB_MAX} KiB. Erscheint auf weißem Grund."
-        );
+        let help = say!(language, branding_png_jpeg_gif_webp, logo_kib_max = LOGO_KIB_MAX);
         let problem = self.logo_error.map(|error| match error {
-            LogoError::TooLarge => language.say(
-                "This file is too large. Scale the image down to a height of about 100 pixels.",
-                "Die Datei ist zu groß. Verkleinern Sie das Bild auf etwa 100 Pixel Höhe.",
-            ),
+            LogoError::TooLarge => language.say(msg::branding_file_too_large_scale),
             LogoError::UnknownFormat | LogoError::NotDataUrl => {
-                language.say("This file format is not supported.", "Die Datei hat keines dieser Formate.")
+                language.say(msg::branding_file_format_not_supported)
             }
         });
         let input = html! {
@@ -106,7 +92,7 @@ impl BrandingPage<'_> {
         };
         html! {
             (field("logo", "Logo", &help, problem, &input))
-            @if self.has_logo { (checkbox("remove_logo", "1", false, language.say("Remove the logo", "Logo entfernen"))) }
+            @if self.has_logo { (checkbox("remove_logo", "1", false, language.say(msg::branding_remove_logo))) }
         }
     }
 }

@@ -5,11 +5,11 @@ use std::time::Duration;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_api_http::say;
 use tessera_api_ops::cluster::{self, leave_cluster, node_param, remove_node};
 use tessera_core::decide::cluster::node_registry::AuditClusterCommand;
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
+use tessera_texts::{msg, say};
 
 use super::handler::render_page;
 use super::page::PAGE;
@@ -67,8 +67,8 @@ pub(crate) async fn compare_node_data(call: Call) -> Result<Reply, Failure> {
         return Ok(see_other(PAGE));
     }
     let subject = match unreachable {
-        0 => call.page_request.language.say("All nodes", "Alle Knoten"),
-        _ => call.page_request.language.say("All reachable nodes", "Alle erreichbaren Knoten"),
+        0 => call.page_request.language.say(msg::cluster_all_nodes),
+        _ => call.page_request.language.say(msg::cluster_all_reachable_nodes),
     };
     Ok(Flash::new("compare", subject).redirect_to(&call, PAGE))
 }
@@ -82,7 +82,7 @@ async fn report_result(
 ) -> Result<Reply, Failure> {
     match result {
         Ok(()) => {
-            let target = say!(call.page_request.language, "Node {node}", "Knoten {node}");
+            let target = say!(call.page_request.language, cluster_node_node, node);
             Ok(Flash::new(action, &target).redirect_to(call, PAGE))
         }
         Err(failure) => render_page(call, Some(&form_problem(failure)?)).await,

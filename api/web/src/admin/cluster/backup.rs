@@ -9,6 +9,7 @@ use tessera_core::secret::{SecretText, constant_time_eq};
 use tessera_core::time::UnixMillis;
 use tessera_node::backup::container::PASSPHRASE_CHARACTERS_MIN;
 use tessera_node::backup::{self, BackupSecret, StartBackupError};
+use tessera_texts::msg;
 
 use super::dialogs::{BackupForm, BackupProblem};
 use crate::admin::context::AdminContext;
@@ -18,7 +19,7 @@ const OCTET_STREAM: HeaderValue = HeaderValue::from_static("application/octet-st
 
 pub(crate) fn passphrase_form(ctx: &AdminContext, problem: Option<BackupProblem>) -> Reply {
     let form = BackupForm { min_length: PASSPHRASE_CHARACTERS_MIN, problem, csrf: &ctx.csrf };
-    ctx.page(ctx.language.say("Back up now", "Jetzt sichern"), &form.render(ctx.language), None)
+    ctx.page(ctx.language.say(msg::cluster_back_up_now), &form.render(ctx.language), None)
 }
 
 /// `POST /manage/cluster/backup`.

@@ -1,8 +1,7 @@
 //! Confirmation pages for cluster operations.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Language, msg, say};
 
 use super::page::PAGE;
 use crate::components::form::cancel_button;
@@ -22,24 +21,19 @@ impl RemoveNodeForm<'_> {
         let form = html! {
             (hidden_input("node", &node.to_string()))
             div.buttons {
-                button.button.stop { (language.say("Remove permanently", "Endgültig entfernen")) }
+                button.button.stop { (language.say(msg::cluster_remove_permanently)) }
                 (cancel_button(language, PAGE))
             }
         };
         html! {
             div.work.person {
-                header.head { h1 { (say!(language, "Remove node {node}?", "Knoten {node} entfernen?")) } }
+                header.head { h1 { (say!(language, cluster_remove_node_node, node)) } }
                 p.measure {
-                    (language.say(
-                        "A removed node cannot rejoin: its ID is retired and its data directory becomes unusable. \
-                         For maintenance, stop the node instead.",
-                        "Ein entfernter Knoten kann nicht wieder beitreten: Seine ID wird nicht mehr vergeben und \
-                         sein Datenverzeichnis wird unbrauchbar. Für eine Wartung genügt es, ihn anzuhalten.",
-                    ))
+                    (language.say(msg::cluster_removed_node_cannot_rejoin))
                 }
                 @if let Some(url) = self.fallback_url {
                     p.measure {
-                        (language.say("You are connected to this node. After removing it, continue at ", "Sie sind mit diesem Knoten verbunden. Wechseln Sie nach dem Entfernen zu "))
+                        (language.say(msg::cluster_connected_node_after_removing))
                         a href=(url) { (url) } "."
                     }
                 }
@@ -69,17 +63,10 @@ impl BackupForm<'_> {
         let min = self.min_length;
         Some(match self.problem? {
             BackupProblem::TooShort => {
-                say!(language, "Enter at least {min} characters.", "Geben Sie mindestens {min} Zeichen ein.")
+                say!(language, cluster_enter_at_least_min, min)
             }
-            BackupProblem::Mismatch => language
-                .say("The passphrases do not match.", "Die Passphrasen stimmen nicht überein.")
-                .to_owned(),
-            BackupProblem::Busy => language
-                .say(
-                    "Another backup is in progress on this node. Wait for it to finish.",
-                    "Auf diesem Knoten läuft bereits eine Sicherung. Warten Sie, bis sie fertig ist.",
-                )
-                .to_owned(),
+            BackupProblem::Mismatch => language.say(msg::cluster_passphrases_do_not_match).to_owned(),
+            BackupProblem::Busy => language.say(msg::cluster_another_backup_in_progress).to_owned(),
         })
     }
 
@@ -88,35 +75,24 @@ impl BackupForm<'_> {
             html! { input.input type="password" name=(name) id=(name) required autofocus[first] autocomplete="new-password"; }
         };
         let min = self.min_length;
-        let help = say!(
-            language,
-            "At least {min} characters. The backup cannot be restored without it.",
-            "Mindestens {min} Zeichen. Ohne sie lässt sich die Sicherung nicht wiederherstellen."
-        );
+        let help = say!(language, cluster_at_least_min_characters, min);
         let form = html! {
-            (field("passphrase", language.say("Passphrase", "Passphrase"), &help, self.error_message(language).as_deref(), &secret("passphrase", true)))
-            (field("again", language.say("Confirm passphrase", "Passphrase wiederholen"), "", None, &secret("again", false)))
+            (field("passphrase", language.say(msg::cluster_passphrase), &help, self.error_message(language).as_deref(), &secret("passphrase", true)))
+            (field("again", language.say(msg::cluster_confirm_passphrase), "", None, &secret("again", false)))
             div.buttons {
-                button.button.main { (language.say("Download backup", "Sicherung herunterladen")) }
-                a.button href=(PAGE) { (language.say("Back", "Zurück")) }
+                button.button.main { (language.say(msg::cluster_download_backup)) }
+                a.button href=(PAGE) { (language.say(msg::common_back)) }
             }
         };
         html! {
             div.work.person {
-                header.head { h1 { (language.say("Back up now", "Jetzt sichern")) } }
+                header.head { h1 { (language.say(msg::cluster_back_up_now)) } }
                 p.measure {
-                    (language.say(
-                        "The backup contains all tokens, settings, policies and administrators, but not the audit \
-                         log or the cluster key. Keep a separate copy of cluster.key: you cannot restore without \
-                         it.",
-                        "Die Datei enthält alle Token, Einstellungen, Richtlinien und Administratoren. Nicht \
-                         enthalten sind das Audit-Log und der Cluster-Schlüssel: Bewahren Sie eine Kopie von \
-                         cluster.key an einem anderen Ort auf, sonst ist die Sicherung wertlos.",
-                    ))
+                    (language.say(msg::cluster_backup_contains_all_tokens))
                 }
                 (Form { action: "/manage/cluster/backup", csrf: self.csrf }.wrap("question narrow-form", &form))
                 details {
-                    summary { (language.say("Scheduled backups and restore", "Regelmäßig sichern und wiederherstellen")) }
+                    summary { (language.say(msg::cluster_scheduled_backups_and_restore)) }
                     pre.command tabindex="0" { code {
                         "tessera backup create /var/backups/tessera --keep 14 --backup-key backup.key\n"
                         "tessera backup verify FILE --passphrase-file - --cluster-key cluster.key\n"

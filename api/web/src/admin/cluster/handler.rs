@@ -10,6 +10,7 @@ use tessera_api_ops::cluster;
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_core::record::IndexKey;
 use tessera_core::state::StateRead as _;
+use tessera_texts::msg;
 
 use super::dialogs::RemoveNodeForm;
 use super::integrity::view::Load;
@@ -84,7 +85,7 @@ async fn confirm_removal(call: &Call) -> Result<Reply, Failure> {
     }
     let fallback_url = cluster_view.fallback_url(node);
     let form = RemoveNodeForm { node, fallback_url: fallback_url.as_deref(), csrf: &ctx.csrf };
-    let title = ctx.language.say("Remove a node", "Knoten entfernen");
+    let title = ctx.language.say(msg::cluster_remove_node);
     Ok(ctx.page(title, &form.render(ctx.language), None))
 }
 

@@ -1,8 +1,7 @@
 //! Describes the cluster's quorum and fault tolerance.
 
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
+use tessera_texts::{Label, Language, msg, say};
 
 use crate::components::Tone;
 
@@ -23,58 +22,30 @@ impl QuorumStatus {
     pub(super) fn summary(&self, language: Language, is_healthy: bool) -> (Tone, String, String) {
         let (all, needed) = (self.voters, self.quorum_size());
         let live = all.saturating_sub(self.unreachable.len());
-        let say = |english: &str, german: &str| language.say(english, german).to_owned();
-        let reachability = say!(
-            language,
-            "Only {live} of {all} voters are reachable. A quorum requires {needed}.",
-            "Nur {live} von {all} stimmberechtigten Knoten sind erreichbar. Das Quorum erfordert {needed}."
-        );
+        let say = |text: Label| language.say(text).to_owned();
+        let reachability = say!(language, cluster_only_live_all_voters, live, all, needed);
         match self.tolerated_failures {
             None => (
                 Tone::Error,
-                say(
-                    "No quorum. This node cannot process logins.",
-                    "Kein Quorum. Anmeldungen an diesem Knoten schlagen fehl.",
-                ),
+                say(msg::cluster_no_quorum_node_cannot),
                 format!("{reachability} {}", self.recovery_advice(language)),
             ),
             Some(0) if all < 2 => (
                 if is_healthy { Tone::Info } else { Tone::Warn },
-                say("Running on a single node.", "Betrieb mit einem einzelnen Knoten."),
-                say(
-                    "Users cannot log in while it is down. Three nodes tolerate 1 failure.",
-                    "Fällt er aus, sind keine Anmeldungen möglich. Drei Knoten verkraften 1 Ausfall.",
-                ),
+                say(msg::cluster_running_on_single_node),
+                say(msg::cluster_users_cannot_log_in),
             ),
-            Some(0) if live > needed => (
-                Tone::Warn,
-                say("Degraded. No other node may fail.", "Es darf kein weiterer Knoten ausfallen."),
-                String::new(),
-            ),
+            Some(0) if live > needed => (Tone::Warn, say(msg::cluster_degraded_no_other_node), String::new()),
             Some(0) if self.unreachable.is_empty() => (
                 Tone::Warn,
-                say("Running without fault tolerance.", "In Betrieb, aber ohne Redundanz."),
-                say(
-                    "Two nodes are no safer than one. Three nodes tolerate 1 failure.",
-                    "Zwei Knoten sind nicht sicherer als einer. Drei Knoten verkraften 1 Ausfall.",
-                ),
+                say(msg::cluster_running_without_fault_tolerance),
+                say(msg::cluster_two_nodes_no_safer),
             ),
-            Some(0) => (
-                Tone::Warn,
-                say(
-                    "Degraded. One more failure will break quorum.",
-                    "Beim nächsten Ausfall geht das Quorum verloren.",
-                ),
-                reachability,
-            ),
+            Some(0) => (Tone::Warn, say(msg::cluster_degraded_one_more_failure), reachability),
             Some(tolerated) if is_healthy => (
                 Tone::Success,
                 failure_tolerance_headline(language, tolerated, is_healthy),
-                say!(
-                    language,
-                    "{live} voters are in sync. Logins continue even with {tolerated} of them down.",
-                    "{live} Knoten sind synchron. Anmeldungen sind auch beim Ausfall von {tolerated} Knoten möglich."
-                ),
+                say!(language, cluster_live_voters_in_sync, live, tolerated),
             ),
             Some(tolerated) => {
                 (Tone::Warn, failure_tolerance_headline(language, tolerated, is_healthy), String::new())
@@ -85,28 +56,16 @@ impl QuorumStatus {
     /// Returns advice for restoring the quorum.
     fn recovery_advice(&self, language: Language) -> String {
         let unreachable = node_list(language, &self.unreachable);
-        say!(
-            language,
-            "Restart {unreachable} or check the network. No data is lost, and logins resume automatically.",
-            "Starten Sie {unreachable} neu oder prüfen Sie das Netzwerk. Es gehen keine Daten verloren, und Anmeldungen \
-             sind danach automatisch wieder möglich."
-        )
+        say!(language, cluster_restart_unreachable_or_check, unreachable)
     }
 }
 
 fn failure_tolerance_headline(language: Language, tolerated: usize, is_healthy: bool) -> String {
     let prefix = match is_healthy {
-        true => language.say("Healthy.", "Alles in Ordnung."),
-        false => language.say("Running with warnings.", "In Betrieb, mit Warnungen."),
+        true => language.say(msg::cluster_healthy),
+        false => language.say(msg::cluster_running_with_warnings),
     };
-    match tolerated {
-        1 => say!(language, "{prefix} Tolerates 1 failure.", "{prefix} Verkraftet 1 Ausfall."),
-        _ => say!(
-            language,
-            "{prefix} Tolerates {tolerated} failures.",
-            "{prefix} Verkraftet {tolerated} Ausfälle."
-        ),
-    }
+    say!(language, cluster_prefix_tolerates_count_failures, count = tolerated, prefix)
 }
 
 #[cfg(test)]
@@ -119,7 +78,7 @@ mod tests {
             unreachable: unreachable.to_vec(),
             tolerated_failures: tolerance,
         };
-        let (tone, title, text) = quorum.summary(Language::English, unreachable.is_empty());
+        let (tone, title, text) = quorum.summary(Language::En, unreachable.is_empty());
         (tone, format!("{title} {text}"))
     }
 
@@ -146,8 +105,8 @@ mod tests {
             (vec![1, 3], "nodes 1 and 3", "Knoten 1 und 3"),
             (vec![1, 2, 3], "nodes 1, 2 and 3", "Knoten 1, 2 und 3"),
         ] {
-            assert_eq!(node_list(Language::English, &nodes), english);
-            assert_eq!(node_list(Language::German, &nodes), german);
+            assert_eq!(node_list(Language::En, &nodes), english);
+            assert_eq!(node_list(Language::De, &nodes), german);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Renders the cluster page: status, nodes, data integrity and load.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
+use tessera_texts::{Language, msg};
 
 use super::integrity::view::{IntegrityPanel, Load};
 use super::nodes;
@@ -48,12 +48,12 @@ impl ClusterPage<'_> {
     fn header(&self, language: Language) -> Html {
         html! {
             header.head {
-                h1 { (language.say("Cluster", "Cluster")) }
+                h1 { (language.say(msg::common_cluster)) }
                 @if self.permissions.can_back_up {
-                    (button("", "/manage/cluster?ask=backup", None, language.say("Back up now…", "Jetzt sichern…")))
+                    (button("", "/manage/cluster?ask=backup", None, language.say(msg::cluster_back_up_now_dialog)))
                 }
                 @if self.permissions.members {
-                    (button("main", "/manage/cluster/add", Some(Icon::Plus), language.say("Add a node", "Knoten hinzufügen")))
+                    (button("main", "/manage/cluster/add", Some(Icon::Plus), language.say(msg::cluster_add_node)))
                 }
             }
         }

@@ -6,6 +6,7 @@ use tessera_api_http::reply::Reply;
 use tessera_api_ops::config_params::{audit_action, change_options, rollback_target};
 use tessera_api_ops::impact;
 use tessera_core::decide::config::{ChangeOptions, DiffConfig, ListConfigHistory, RollbackConfig};
+use tessera_texts::msg;
 
 use super::view::{HistoryView, diff_title, rollback_title};
 use crate::admin::context::AdminContext;
@@ -56,7 +57,7 @@ pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
     let preview = match call.run_as_action(action, request).await {
         Ok(report) if options.dry_run => Ok((impact::of_rollback(&call, request, &report).await?, report)),
         Ok(_) => {
-            let subject = ctx.language.say("Configuration", "Konfiguration");
+            let subject = ctx.language.say(msg::common_configuration);
             return Ok(Flash::new("roll-back", subject).redirect_to(&call, Tab::History.url()));
         }
         Err(failure) => Err(problem_text(&extract_refusal(failure)?)),

@@ -1,8 +1,6 @@
 //! Renders the list of changes, a difference, and the preview of a rollback.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::audit::labels::action_label;
 use tessera_core::decide::config::{
     ChangeReport, ChangeSummary, ConfigDiff, HistoryPage, ItemDiff, Operation, RollbackTarget,
@@ -10,6 +8,7 @@ use tessera_core::decide::config::{
 use tessera_core::decide::impact::Impact;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::settings::view::Tab;
 use crate::components::breadcrumbs::breadcrumbs;
@@ -33,7 +32,7 @@ pub(super) fn diff_title(language: Language, diff: &ConfigDiff) -> String {
     match diff.change {
         Some(_) => format!("Version {to}"),
         None => {
-            say!(language, "Changes from version {from} to {to}", "Änderungen von Version {from} zu {to}")
+            say!(language, history_changes_from_version_from, from, to)
         }
     }
 }
@@ -41,36 +40,32 @@ pub(super) fn diff_title(language: Language, diff: &ConfigDiff) -> String {
 pub(super) fn rollback_title(language: Language, target: RollbackTarget) -> String {
     match target {
         RollbackTarget::Version(version) => {
-            say!(language, "Roll back to version {version}", "Auf Version {version} zurücksetzen")
+            say!(language, history_roll_back_version_version, version)
         }
-        RollbackTarget::Undo(version) => say!(
-            language,
-            "Undo the change in version {version}",
-            "Änderung in Version {version} zurücknehmen"
-        ),
+        RollbackTarget::Undo(version) => say!(language, history_undo_change_in_version, version),
     }
 }
 
 impl HistoryView<'_> {
     pub(super) fn list(&self, page: &HistoryPage, filter: &str) -> Html {
         let language = self.language;
-        let label = language.say("Policy, realm or other item", "Richtlinie, Realm oder anderer Eintrag");
+        let label = language.say(msg::history_policy_realm_or_other);
         html! {
             div.work.person.settings {
-                div.head { h1 { (language.say("Configuration history", "Konfigurationsverlauf")) } }
+                div.head { h1 { (language.say(msg::history_configuration_history)) } }
                 (Tab::History.links(language))
                 form.buttons.history-filter method="get" action=(Tab::History.url()) {
                     (field("item", label, "", None, &text("item", "search", filter)))
-                    button.button { (language.say("Filter", "Filtern")) }
+                    button.button { (language.say(msg::history_filter)) }
                 }
                 @if page.changes.is_empty() {
-                    p.soft { (language.say("No changes found.", "Keine Änderungen gefunden.")) }
+                    p.soft { (language.say(msg::history_no_changes_found)) }
                 } @else {
                     ul.card.findings { @for change in &page.changes { (self.row(change)) } }
                 }
                 @if let Some(last) = page.changes.last().filter(|_| page.has_more) {
                     @let url = format!("{}?item={}&before={}", Tab::History.url(), url_encode(filter), last.version);
-                    div.buttons { (button("", &url, None, language.say("Older changes", "Ältere Änderungen"))) }
+                    div.buttons { (button("", &url, None, language.say(msg::history_older_changes))) }
                 }
             }
         }
@@ -83,7 +78,7 @@ impl HistoryView<'_> {
                 p {
                     a href={ (DIFF_URL) "?to=" (change.version) } { "Version " (change.version) }
                     ": " (change.first_items.join(", "))
-                    @if more > 0 { (say!(self.language, " and {more} more", " und {more} weitere")) }
+                    @if more > 0 { (say!(self.language, history_and_more_more, more)) }
                 }
                 (self.origin(change))
             }
@@ -108,15 +103,15 @@ impl HistoryView<'_> {
                 (self.origin(change))
                 div.buttons {
                     @if self.may_write {
-                        (form.button("", "undo", &version, language.say("Undo this change…", "Änderung zurücknehmen…")))
+                        (form.button("", "undo", &version, language.say(msg::history_undo_change)))
                     }
                     @if diff.to < diff.current {
                         @if self.may_write {
                             (form.button("", "version", &version,
-                                language.say("Roll back to this version…", "Auf diese Version zurücksetzen…")))
+                                language.say(msg::history_roll_back_version)))
                         }
                         (button("", &format!("{DIFF_URL}?from={version}"), None,
-                            language.say("Show later changes", "Spätere Änderungen anzeigen")))
+                            language.say(msg::history_show_later_changes)))
                     }
                 }
             }
@@ -134,14 +129,14 @@ impl HistoryView<'_> {
         let content = match preview {
             Ok((found, report)) => html! {
                 @for warning in &report.warnings {
-                    (Note { tone: Tone::Warn, title: language.say("Warning", "Warnung"), text: warning, buttons: None }.inline())
+                    (Note { tone: Tone::Warn, title: language.say(msg::common_warning), text: warning, buttons: None }.inline())
                 }
                 (self.items(&report.items))
                 @if let Some(found) = found { (impact::render(language, found)) }
                 @if !report.items.is_empty() { (self.confirmation(target, report)) }
             },
             Err(problem) => {
-                let title = language.say("Nothing was changed", "Es wurde nichts geändert");
+                let title = language.say(msg::history_nothing_changed);
                 Note { tone: Tone::Error, title, text: problem, buttons: None }.banner()
             }
         };
@@ -156,12 +151,9 @@ impl HistoryView<'_> {
         };
         let content = html! {
             (hidden_input("expected_version", &report.version.to_string()))
-            p { (language.say(
-                "These changes take effect at once and become a new version. Earlier passwords are restored too.",
-                "Diese Änderungen gelten sofort und ergeben eine neue Version. Auch frühere Passwörter werden \
-                 wiederhergestellt.")) }
+            p { (language.say(msg::history_these_changes_take_effect)) }
             div.buttons {
-                button.button.main name=(name) value=(number) { (language.say("Apply changes", "Änderungen anwenden")) }
+                button.button.main name=(name) value=(number) { (language.say(msg::history_apply_changes)) }
                 (cancel_button(language, Tab::History.url()))
             }
         };
@@ -176,12 +168,12 @@ impl HistoryView<'_> {
     fn items(&self, items: &[ItemDiff]) -> Html {
         let language = self.language;
         let operation = |item: &ItemDiff| match item.operation {
-            Operation::Added => language.say("added", "hinzugefügt"),
-            Operation::Changed => language.say("changed", "geändert"),
-            Operation::Removed => language.say("removed", "entfernt"),
+            Operation::Added => language.say(msg::history_added),
+            Operation::Changed => language.say(msg::common_changed),
+            Operation::Removed => language.say(msg::history_removed),
         };
         html! {
-            @if items.is_empty() { p { (language.say("There are no differences.", "Es gibt keine Unterschiede.")) } }
+            @if items.is_empty() { p { (language.say(msg::history_there_no_differences)) } }
             @for item in items {
                 section.card.item-diff {
                     h2 { (item.item) " " span.soft { (operation(item)) } }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_core::configuration::application::Application;
+use tessera_texts::{Language, msg};
 
 use super::card::{card, share_bar};
 use crate::admin::applications::labels::{badge, enrollment_text};
@@ -28,7 +28,7 @@ impl Applications {
                         div.entry {
                             h3 { a href=(url(name)) { (name) } }
                             (badge(language, &application.record, status))
-                            @if self.may_view_audit { a.small href=(logins_url(name)) { (language.say("Logins", "Anmeldungen")) } }
+                            @if self.may_view_audit { a.small href=(logins_url(name)) { (language.say(msg::common_logins)) } }
                         }
                         @if let Some(counts) = status.and_then(|status| status.enrollment.as_ref()) {
                             (share_bar(counts.enrolled, counts.members))

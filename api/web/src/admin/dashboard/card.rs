@@ -1,7 +1,7 @@
 //! Building blocks of the dashboard.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
+use tessera_texts::{Language, msg};
 
 pub(super) fn empty_note(text: &str) -> Html {
     html! { p.soft { (text) } }
@@ -29,7 +29,7 @@ pub(super) fn svg_percent(part: u64, whole: u64) -> String {
 
 /// Formats a share as a percentage. It is rounded down, so that 100% is shown only if `part` equals `whole`.
 pub(super) fn percent(language: Language, part: u64, whole: u64) -> String {
-    let sign = language.say("%", "\u{a0}%");
+    let sign = language.say(msg::dashboard_text);
     match part.saturating_mul(100) / whole.max(1) {
         0 if part > 0 => format!("<1{sign}"),
         share => format!("{share}{sign}"),
@@ -65,7 +65,7 @@ mod tests {
     #[test]
     fn shares_are_never_rounded_to_all_or_nothing() {
         for (part, whole, expected) in [(0, 0, "0%"), (3, 5000, "<1%"), (4999, 5000, "99%"), (7, 7, "100%")] {
-            assert_eq!(percent(Language::English, part, whole), expected);
+            assert_eq!(percent(Language::En, part, whole), expected);
         }
     }
 }

@@ -1,9 +1,8 @@
 //! Draws logins as stacked bars. Coordinates are percentages, so the chart stretches while its text keeps its size.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::login_stats::LoginCounts;
+use tessera_texts::{Language, msg, say};
 
 use super::card::svg_percent;
 
@@ -29,10 +28,7 @@ pub(super) fn render(language: Language, bars: &[(&str, LoginCounts)]) -> Html {
         |count: u64| if count == 0 { 0 } else { (count * HEIGHT / (step * STEPS)).max(BAR_HEIGHT_MIN) };
     let slots = u64::try_from(bars.len()).unwrap_or(1);
     let label_every = slots.div_ceil(LABELS_MAX);
-    let description = language.say(
-        "Bar chart of accepted and rejected logins. The table below has the same numbers.",
-        "Säulendiagramm der erfolgreichen und abgelehnten Anmeldungen. Die Tabelle darunter enthält dieselben Zahlen.",
-    );
+    let description = language.say(msg::dashboard_bar_chart_accepted_and);
     // A slot is six units wide: the bar takes four, with a margin of one on each side.
     let x = |slot: u64, units: u64| svg_percent(6 * slot + units, 6 * slots);
     let bar = |class: &str, slot: u64, base: u64, size: u64| {
@@ -51,8 +47,7 @@ pub(super) fn render(language: Language, bars: &[(&str, LoginCounts)]) -> Html {
                 @for (slot, (label, counts)) in (0..).zip(bars) {
                     @let (accepted, rejected) = (language.number(counts.accepted), language.number(counts.rejected));
                     g {
-                        title { (say!(language, "{label}: {accepted} accepted, {rejected} rejected",
-                            "{label}: {accepted} erfolgreich, {rejected} abgelehnt")) }
+                        title { (say!(language, dashboard_label_accepted_accepted_rejected, label, accepted, rejected)) }
                         rect.slot x=(x(slot, 0)) width=(x(1, 0)) height="100%" {}
                         (bar("accepted", slot, 0, height(counts.accepted)))
                         (bar("rejected", slot, height(counts.accepted), height(counts.rejected)))
@@ -79,7 +74,7 @@ mod tests {
     #[test]
     fn rejected_logins_are_stacked_on_accepted_ones() {
         let svg =
-            render(Language::English, &[("09:00", LoginCounts { accepted: 30, rejected: 10 })]).into_string();
+            render(Language::En, &[("09:00", LoginCounts { accepted: 30, rejected: 10 })]).into_string();
         assert!(
             svg.contains(r#"y="25.00%" height="75.00%""#) && svg.contains(r#"y="0.00%" height="25.00%""#)
         );

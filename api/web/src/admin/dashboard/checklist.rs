@@ -1,10 +1,9 @@
 //! Renders the setup checklist.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::system::setup_checklist::SetupProgress;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_texts::{Language, msg, say};
 
 use super::card::share_bar;
 use crate::components::form::url_encode;
@@ -44,16 +43,16 @@ impl Checklist<'_> {
             @if done < total {
                 section.card #checklist {
                     div.entry {
-                        h2 { (language.say("Finish setting up", "Einrichtung abschließen")) }
-                        span.soft { (say!(language, "{done} of {total} done", "{done} von {total} erledigt")) }
-                        (self.form().button("bare", "action", "hide-checklist", language.say("Hide", "Ausblenden")))
+                        h2 { (language.say(msg::common_finish_setting_up)) }
+                        span.soft { (say!(language, dashboard_done_total_done, done, total)) }
+                        (self.form().button("bare", "action", "hide-checklist", language.say(msg::dashboard_hide)))
                     }
                     (share_bar(done, total))
                     ol {
                         @for (number, step) in (1..).zip(&steps) {
                             li.complete[step.is_done] {
                                 span.marker {
-                                    @if step.is_done { (Icon::Check) span.hidden { (language.say("Done", "Erledigt")) } } @else { (number) }
+                                    @if step.is_done { (Icon::Check) span.hidden { (language.say(msg::dashboard_done)) } } @else { (number) }
                                 }
                                 div { (step.control) p.soft.small { (step.hint) } }
                             }
@@ -74,69 +73,53 @@ impl Checklist<'_> {
             Step::link(
                 progress.has_user_realm,
                 Section::Resolvers.url(),
-                language.say("Add a resolver", "Resolver hinzufügen"),
-                language.say("Connect your user directory.", "Binden Sie Ihr Benutzerverzeichnis an."),
+                language.say(msg::common_add_resolver),
+                language.say(msg::dashboard_connect_user_directory),
             ),
             Step::link(
                 progress.has_public_url,
                 Section::SelfService.url(),
-                language.say("Set the public URL", "Öffentliche URL festlegen"),
-                language.say("Invitations and passkeys need it.", "Nötig für Einladungen und Passkeys."),
+                language.say(msg::common_set_public_url),
+                language.say(msg::dashboard_invitations_and_passkeys_need),
             ),
             Step::link(
                 progress.has_mail_provider,
                 "/manage/messages/email/new",
-                language.say("Add a mail server", "Mailserver hinzufügen"),
-                language.say(
-                    "Send invitations and security notices.",
-                    "Für Einladungen und Sicherheitshinweise.",
-                ),
+                language.say(msg::common_add_mail_server),
+                language.say(msg::dashboard_send_invitations_and_security),
             ),
             Step::link(
                 progress.has_self_service,
                 Section::SelfService.url(),
-                language.say("Turn on self-service", "Self-Service einschalten"),
-                language.say(
-                    "Users manage their own app and passkeys.",
-                    "Benutzer verwalten App und Passkeys selbst.",
-                ),
+                language.say(msg::dashboard_turn_on_self_service),
+                language.say(msg::dashboard_users_manage_their_own),
             ),
             Step::link(
                 progress.has_admin_token,
                 &format!("/manage/tokens/new?user={}@{ADMIN_REALM}", url_encode(self.administrator)),
-                language.say("Protect your account", "Eigenes Konto schützen"),
-                language.say(
-                    "Until you enroll a token, your password alone signs in.",
-                    "Bis Sie ein Token einrichten, genügt Ihr Passwort.",
-                ),
+                language.say(msg::dashboard_protect_account),
+                language.say(msg::dashboard_until_enroll_token_password),
             ),
             Step::link(
                 progress.has_application,
                 "/manage/applications?ask=create",
-                language.say("Add an application", "Anwendung hinzufügen"),
-                language.say(
-                    "Choose who may log in to your VPN or servers.",
-                    "Legen Sie fest, wer VPN oder Server nutzen darf.",
-                ),
+                language.say(msg::dashboard_add_application),
+                language.say(msg::dashboard_choose_who_may_log),
             ),
         ];
         steps.extend(self.has_accepted_login.map(|has_accepted_login| {
             Step::link(
                 has_accepted_login,
                 self.test_url.as_str(),
-                language.say("Try a first login", "Erste Anmeldung testen"),
-                language
-                    .say("Log in as a user who has a token.", "Melden Sie sich als Benutzer mit Token an."),
+                language.say(msg::dashboard_try_first_login),
+                language.say(msg::dashboard_log_in_as_user),
             )
         }));
         steps.push(Step::link(
             progress.has_backup,
             Section::Cluster.url(),
-            language.say("Create a backup", "Sicherung erstellen"),
-            language.say(
-                "Run “tessera backup create”. A download in the browser does not count, because it is not verified.",
-                "Führen Sie „tessera backup create“ aus. Ein Download im Browser zählt nicht, weil er ungeprüft ist.",
-            ),
+            language.say(msg::dashboard_create_backup),
+            language.say(msg::dashboard_run_tessera_backup_create),
         ));
         steps
     }

@@ -4,11 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::user_status::{StatusCounts, UserStatus};
 use tessera_core::record::TokenType;
+use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note, key_figure, percent, ranking_item, share_bar};
 use crate::admin::user_list::view::status_label;
@@ -28,30 +27,30 @@ pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverag
     };
     let (enrolled, total) = (sum(|counts| counts.token_holders), sum(|counts| counts.total()));
     let (part, whole) = (language.number(enrolled), language.number(total));
-    let caption = say!(language, "{part} of {whole} users", "{part} von {whole} Benutzern");
+    let caption = say!(language, dashboard_part_whole_users, part, whole);
     let enrolled = figure("/manage/users", &percent(language, enrolled, total), &caption);
-    let caption = language.say("After too many failed logins", "Nach zu vielen Fehlversuchen");
+    let caption = language.say(msg::dashboard_after_too_many_failed);
     let locked = figure(
         "/manage/users?status=locked",
         &language.number(sum(|counts| counts.get(Some(UserStatus::Locked)))),
         caption,
     );
     html! {
-        (card("enrolled", language.say("Users with a token", "Benutzer mit Token"), &enrolled))
-        (card("locked", language.say("Locked users", "Gesperrte Benutzer"), &locked))
+        (card("enrolled", language.say(msg::common_users_with_token), &enrolled))
+        (card("locked", language.say(msg::dashboard_locked_users), &locked))
     }
 }
 
 const fn incomplete_label(language: Language) -> &'static str {
-    language.say("User list incomplete", "Liste unvollständig")
+    language.say(msg::common_user_list_incomplete)
 }
 
 pub(super) fn coverage_card(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Html {
     let content = coverage.render(language, |realms| match realms.is_empty() {
-        true => empty_note(language.say("No realms yet.", "Noch keine Realms.")),
+        true => empty_note(language.say(msg::dashboard_no_realms_yet)),
         false => html! { ul.ranking { @for realm in realms { (realm_item(language, realm)) } } },
     });
-    card("coverage", language.say("Enrollment by realm", "Rollout nach Realm"), &content)
+    card("coverage", language.say(msg::dashboard_enrollment_by_realm), &content)
 }
 
 fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: &RealmCoverage) -> Html {
@@ -60,7 +59,7 @@ fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: 
         li {
             a.entry href=(url) {
                 span { (realm) } " "
-                b { (language.number(counts.token_holders)) (language.say(" of ", " von ")) (language.number(counts.total())) }
+                b { (language.number(counts.token_holders)) (language.say(msg::dashboard_of)) (language.number(counts.total())) }
             }
             (share_bar(counts.token_holders, counts.total()))
             p.breakdown.small.soft {
@@ -79,7 +78,7 @@ pub(super) fn token_types_card(language: Language, counts: &BTreeMap<TokenType, 
     let mut ranking: Vec<_> = counts.iter().collect();
     ranking.sort_by_key(|(_, count)| Reverse(**count));
     let content = html! {
-        @if ranking.is_empty() { (empty_note(language.say("No tokens yet.", "Noch keine Token."))) } @else {
+        @if ranking.is_empty() { (empty_note(language.say(msg::dashboard_no_tokens_yet))) } @else {
             ol.ranking {
                 @for (token_type, count) in ranking {
                     @let url = format!("/manage/tokens?q=type:{}", token_type.name());
@@ -88,5 +87,5 @@ pub(super) fn token_types_card(language: Language, counts: &BTreeMap<TokenType, 
             }
         }
     };
-    card("token-types", language.say("Tokens by type", "Token nach Typ"), &content)
+    card("token-types", language.say(msg::dashboard_tokens_by_type), &content)
 }

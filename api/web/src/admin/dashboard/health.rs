@@ -1,10 +1,9 @@
 //! Renders the health of nodes, resolvers and providers, and the doctor's findings.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::record::Channel;
+use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note};
 use crate::admin::doctor::view::severity_badge;
@@ -41,21 +40,21 @@ impl Services {
             return html! {};
         }
         let item = |icon: Icon, name: &str, url: &str, state: Html| html! { li.entry { a.kind href=(url) { (icon) (name) } (state) } };
-        let badge = |style: StatusStyle, english, german| style.badge(&language.say(english, german));
+        let badge = |style: StatusStyle, text| style.badge(&language.say(text));
         let resolver_state = |is_reachable| match is_reachable {
-            Some(true) => badge(StatusStyle::Healthy, "Reachable", "Erreichbar"),
-            Some(false) => badge(StatusStyle::Error, "Unreachable", "Nicht erreichbar"),
+            Some(true) => badge(StatusStyle::Healthy, msg::common_reachable),
+            Some(false) => badge(StatusStyle::Error, msg::common_unreachable),
             None => pending_link(language),
         };
         let provider_state = |succeeded| match succeeded {
-            Some(true) => badge(StatusStyle::Healthy, "Delivering", "Versand läuft"),
-            Some(false) => badge(StatusStyle::Error, "Last delivery failed", "Versand fehlgeschlagen"),
-            None => badge(StatusStyle::Off, "Not used here yet", "Hier noch ungenutzt"),
+            Some(true) => badge(StatusStyle::Healthy, msg::dashboard_delivering),
+            Some(false) => badge(StatusStyle::Error, msg::dashboard_last_delivery_failed),
+            None => badge(StatusStyle::Off, msg::dashboard_not_used_here_yet),
         };
         let content = html! {
             ul.divided {
                 @if let Some(health) = self.cluster {
-                    (item(Icon::Cluster, language.say("Nodes", "Knoten"), Section::Cluster.url(), node_state(language, health)))
+                    (item(Icon::Cluster, language.say(msg::common_nodes), Section::Cluster.url(), node_state(language, health)))
                 }
                 @for (name, is_reachable) in &self.resolvers {
                     (item(Icon::Database, name, &resolver_url(name), resolver_state(*is_reachable)))
@@ -65,9 +64,9 @@ impl Services {
                     (item(Icon::Message, &provider.name, &url, provider_state(provider.last_delivery_succeeded)))
                 }
             }
-            @if has_external { p.soft.small { (language.say("As seen from this node.", "Aus Sicht dieses Knotens.")) } }
+            @if has_external { p.soft.small { (language.say(msg::dashboard_as_seen_from_node)) } }
         };
-        card("health", language.say("System health", "Systemzustand"), &content)
+        card("health", language.say(msg::dashboard_system_health), &content)
     }
 }
 
@@ -78,18 +77,14 @@ fn node_state(language: Language, health: Health) -> Html {
         Some(_) if health.has_warnings || reachable_nodes < nodes => StatusStyle::Warn,
         Some(_) => StatusStyle::Healthy,
     };
-    let warnings = if health.has_warnings { language.say(", warnings", ", Warnungen") } else { "" };
-    style.badge(&say!(
-        language,
-        "{reachable_nodes} of {nodes} online{warnings}",
-        "{reachable_nodes} von {nodes} online{warnings}"
-    ))
+    let warnings = if health.has_warnings { language.say(msg::dashboard_warnings) } else { "" };
+    style.badge(&say!(language, dashboard_reachable_nodes_nodes_online, reachable_nodes, nodes, warnings))
 }
 
 pub(super) fn findings_card(language: Language, findings: &Loaded<Vec<Finding>>) -> Html {
     let content = findings.render(language, |findings| {
         if findings.is_empty() {
-            return empty_note(language.say("No weaknesses found.", "Keine Schwachstellen gefunden."));
+            return empty_note(language.say(msg::common_no_weaknesses_found));
         }
         let count = findings.len();
         html! {
@@ -101,8 +96,8 @@ pub(super) fn findings_card(language: Language, findings: &Loaded<Vec<Finding>>)
                     }
                 }
             }
-            p { a href=(Tab::Doctor.url()) { (say!(language, "All findings and their fixes ({count})", "Alle Befunde mit Lösung ({count})")) } }
+            p { a href=(Tab::Doctor.url()) { (say!(language, dashboard_all_findings_and_their, count)) } }
         }
     });
-    card("findings", language.say("Doctor findings", "Befunde der Diagnose"), &content)
+    card("findings", language.say(msg::dashboard_doctor_findings), &content)
 }

@@ -3,14 +3,13 @@
 use std::ops::Range;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::audit::labels::reason_label;
 use tessera_api_ops::audit::login_filter::LoginFilter;
 use tessera_api_ops::audit::search_form::{EventFilter, Search};
 use tessera_api_ops::login_stats::{LoginCounts, LoginStats};
 use tessera_core::audit::login_outcome::LoginOutcome;
 use tessera_core::time::UnixMillis;
+use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note, key_figure, optional_link, percent, ranking_item};
 use super::chart;
@@ -55,17 +54,17 @@ impl Logins {
             figure(
                 LoginOutcome::Accepted,
                 stats.counts(&time).accepted,
-                say!(language, "Last {period}", "Letzte {period}"),
+                say!(language, dashboard_last_period, period),
             )
         });
         let rejected = self.stats.render(language, |stats| {
             let LoginCounts { accepted, rejected } = stats.counts(&time);
             let share = percent(language, rejected, accepted + rejected);
-            figure(REJECTED, rejected, say!(language, "{share} of all attempts", "{share} aller Versuche"))
+            figure(REJECTED, rejected, say!(language, dashboard_share_all_attempts, share))
         });
         html! {
-            (card("accepted", language.say("Accepted logins", "Erfolgreiche Anmeldungen"), &accepted))
-            (card("rejected", language.say("Rejected logins", "Abgelehnte Anmeldungen"), &rejected))
+            (card("accepted", language.say(msg::common_accepted_logins), &accepted))
+            (card("rejected", language.say(msg::common_rejected_logins), &rejected))
         }
     }
 
@@ -73,8 +72,8 @@ impl Logins {
         html! {
             section.card #logins {
                 div.entry {
-                    h2 { (language.say("Logins", "Anmeldungen")) }
-                    nav.chips aria-label=(language.say("Period", "Zeitraum")) {
+                    h2 { (language.say(msg::common_logins)) }
+                    nav.chips aria-label=(language.say(msg::dashboard_period)) {
                         @for period in Period::ALL {
                             a.chip href={ "/manage/?period=" (period.code()) } aria-current=[(period == self.period).then_some("true")] {
                                 (period.label(language))
@@ -89,17 +88,14 @@ impl Logins {
 
     fn chart_and_table(&self, language: Language, stats: &LoginStats) -> Html {
         if stats.counts(&self.time()) == LoginCounts::default() {
-            return empty_note(
-                language.say("No logins in this period.", "Keine Anmeldungen in diesem Zeitraum."),
-            );
+            return empty_note(language.say(msg::dashboard_no_logins_in_period));
         }
         let bars: Vec<_> = self
             .intervals
             .iter()
             .map(|interval| (interval.label.as_str(), stats.counts(&interval.time)))
             .collect();
-        let (accepted, rejected) =
-            (language.say("Accepted", "Erfolgreich"), language.say("Rejected", "Abgelehnt"));
+        let (accepted, rejected) = (language.say(msg::common_accepted), language.say(msg::common_rejected));
         let cell = |outcome, interval: &Interval, count| {
             let url = self.audit_url(outcome, &interval.time).filter(|_| count > 0);
             html! { td.end { (optional_link(url.as_deref(), &language.number(count))) } }
@@ -109,9 +105,9 @@ impl Logins {
             div.entry.small.soft {
                 p.legend { span.accepted { (accepted) } span.rejected { (rejected) } }
                 details {
-                    summary { (language.say("Show as table", "Als Tabelle anzeigen")) }
+                    summary { (language.say(msg::dashboard_show_as_table)) }
                     table.table {
-                        thead { tr { th scope="col" { (language.say("Time", "Zeit")) } th.end scope="col" { (accepted) } th.end scope="col" { (rejected) } } }
+                        thead { tr { th scope="col" { (language.say(msg::common_time)) } th.end scope="col" { (accepted) } th.end scope="col" { (rejected) } } }
                         tbody {
                             @for (interval, (label, counts)) in self.intervals.iter().zip(&bars).rev() {
                                 tr {
@@ -132,7 +128,7 @@ impl Logins {
         let content = self.stats.render(language, |stats| {
             let (reasons, total) = (stats.reasons(&time), stats.counts(&time).rejected);
             if reasons.is_empty() {
-                return empty_note(language.say("None in this period.", "Keine in diesem Zeitraum."));
+                return empty_note(language.say(msg::dashboard_none_in_period));
             }
             html! {
                 ol.ranking.rejected {
@@ -143,6 +139,6 @@ impl Logins {
                 }
             }
         });
-        card("reasons", language.say("Top failure reasons", "Häufigste Fehlerursachen"), &content)
+        card("reasons", language.say(msg::dashboard_top_failure_reasons), &content)
     }
 }

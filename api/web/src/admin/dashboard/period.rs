@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use tessera_api_http::language::Language;
 use tessera_api_ops::login_stats::recent_hours;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
+use tessera_texts::{Language, msg};
 
 use crate::components::timestamp::format_month_day;
 
@@ -39,9 +39,9 @@ impl Period {
 
     pub(super) const fn label(self, language: Language) -> &'static str {
         match self {
-            Self::Day => language.say("24 hours", "24 Stunden"),
-            Self::Week => language.say("7 days", "7 Tage"),
-            Self::Month => language.say("30 days", "30 Tage"),
+            Self::Day => language.say(msg::dashboard_24_hours),
+            Self::Week => language.say(msg::common_7_days),
+            Self::Month => language.say(msg::common_30_days),
         }
     }
 
@@ -79,7 +79,7 @@ mod tests {
     fn days_follow_the_local_calendar() {
         let zone = Zone::parse("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         let now = UnixMillis::from_seconds(1_792_969_200 + 1800);
-        let [day, week, month] = Period::ALL.map(|period| period.intervals(Language::English, &zone, now));
+        let [day, week, month] = Period::ALL.map(|period| period.intervals(Language::En, &zone, now));
         assert_eq!((day.len(), week.len(), month.len()), (24, 7, 30));
         assert_eq!([&day[23].label, &week[5].label, &month[0].label], ["00:00", "25 Oct", "27 Sep"]);
         assert_eq!(

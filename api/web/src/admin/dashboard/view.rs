@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::record::TokenType;
+use tessera_texts::{Language, msg};
 
 use super::applications::Applications;
 use super::checklist::Checklist;
@@ -37,8 +37,8 @@ impl Dashboard<'_> {
                 div.head {
                     h1 { (Section::Dashboard.name(language)) }
                     @if self.token_types.is_some() { (search_form(language)) }
-                    @if self.may_import { (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import", "Importieren"))) }
-                    @if self.may_enroll { (button("main", "/manage/tokens/new", Some(Icon::Plus), language.say("New token", "Neues Token"))) }
+                    @if self.may_import { (button("", "/manage/tokens/import", Some(Icon::Import), language.say(msg::common_import))) }
+                    @if self.may_enroll { (button("main", "/manage/tokens/new", Some(Icon::Plus), language.say(msg::common_new_token))) }
                 }
                 @if let Some(checklist) = &self.checklist { (checklist.render(language)) }
                 @if let Some(logins) = &self.logins {
@@ -64,8 +64,8 @@ fn search_form(language: Language) -> Html {
     html! {
         form.search role="search" action=(Section::Tokens.url()) {
             (Icon::Search)
-            input.input type="search" name="q" aria-label=(language.say("Search", "Suchen"))
-                placeholder=(language.say("Name, serial or current code", "Name, Seriennummer oder Code"))
+            input.input type="search" name="q" aria-label=(language.say(msg::common_search))
+                placeholder=(language.say(msg::common_name_serial_or_current))
                 autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
             kbd aria-hidden="true" { "/" }
         }

@@ -1,9 +1,8 @@
 //! Renders configuration and cluster findings, each with its fix.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::system::doctor::Finding;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::settings::view::Tab;
 use crate::components::status::StatusStyle;
@@ -29,36 +28,22 @@ pub(super) fn page(
 
 fn summary(language: Language, findings: &[Finding]) -> Html {
     let (tone, title, text) = if findings.iter().any(Finding::is_serious) {
-        let text = language.say(
-            "A serious finding means that the second factor can be bypassed, or that logins are about to fail.",
-            "Ein ernster Befund heißt: Der zweite Faktor lässt sich umgehen, oder Anmeldungen drohen auszufallen.",
-        );
-        (
-            Tone::Error,
-            say!(language, "Fix the serious findings first.", "Beheben Sie zuerst die ernsten Befunde."),
-            text,
-        )
+        let text = language.say(msg::doctor_serious_finding_means_second);
+        (Tone::Error, say!(language, doctor_fix_serious_findings_first), text)
     } else if findings.is_empty() {
-        let text = language.say(
-            "Policies, settings, administrators, RADIUS clients, tokens, certificates, backups and nodes were checked.",
-            "Geprüft wurden Richtlinien, Einstellungen, Administratoren, RADIUS-Clients, Token, Zertifikate, Sicherungen \
-             und Knoten.",
-        );
-        (Tone::Success, say!(language, "No weaknesses found.", "Keine Schwachstellen gefunden."), text)
+        let text = language.say(msg::doctor_policies_settings_administrators_radius);
+        (Tone::Success, say!(language, common_no_weaknesses_found), text)
     } else {
-        let text = language.say(
-            "A warning is a risk you may choose to accept, for example during a rollout.",
-            "Eine Warnung ist ein Risiko, das Sie in Kauf nehmen können, etwa während eines Rollouts.",
-        );
-        (Tone::Warn, say!(language, "Nothing serious found.", "Keine ernsten Befunde."), text)
+        let text = language.say(msg::doctor_warning_risk_may_choose);
+        (Tone::Warn, say!(language, doctor_nothing_serious_found), text)
     };
     Note { tone, title: &title, text, buttons: None }.banner()
 }
 
 pub(crate) fn severity_badge(language: Language, finding: &Finding) -> Html {
     match finding.is_serious() {
-        true => StatusStyle::Error.badge(&language.say("Serious", "Ernst")),
-        false => StatusStyle::Warn.badge(&language.say("Warning", "Warnung")),
+        true => StatusStyle::Error.badge(&language.say(msg::doctor_serious)),
+        false => StatusStyle::Warn.badge(&language.say(msg::common_warning)),
     }
 }
 
@@ -68,7 +53,7 @@ fn item(language: Language, finding: &Finding, address: Option<&str>) -> Html {
             p.about {
                 (severity_badge(language, finding))
                 span.code.soft { (finding.code) }
-                @if let Some(address) = address { a href=(address) { (language.say("View details", "Details anzeigen")) } }
+                @if let Some(address) = address { a href=(address) { (language.say(msg::doctor_view_details)) } }
             }
             h3 { (language.localize(&finding.message)) }
             p {

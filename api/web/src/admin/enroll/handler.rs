@@ -22,6 +22,7 @@ use tessera_core::record::TokenType;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 use tessera_core::token::serial::NextSerial;
+use tessera_texts::msg;
 
 use super::devices::{Pairing, Passkey, recovery_codes_page};
 use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, one_time_secrets_page};
@@ -97,7 +98,7 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
             && call.shared.node.configuration().settings.selfservice_base_url().is_none(),
         csrf: &ctx.csrf,
     };
-    Ok(ctx.page_with_flash(call, ctx.language.say("New token", "Neues Token"), &content.render(ctx.language)))
+    Ok(ctx.page_with_flash(call, ctx.language.say(msg::common_new_token), &content.render(ctx.language)))
 }
 
 /// Returns an unused serial. The form posts it back, so submitting twice creates only one token.
@@ -179,7 +180,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
     let back = return_url(&login, &realm, serial);
     if method.generates_codes() && has_seed {
         let confirm = FirstCodeForm { serial, digits, return_url: &back, problem: None, csrf: &ctx.csrf };
-        return Ok(ctx.page(language.say("New token", "Neues Token"), &confirm.page(language), None));
+        return Ok(ctx.page(language.say(msg::common_new_token), &confirm.page(language), None));
     }
     if let (true, Some(url)) = (method.generates_codes(), &enrolled.otpauth_url) {
         let contact = Contact::find(call, &ctx, &login, &realm).await?;
@@ -193,15 +194,15 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
             return_url: &back,
             csrf: &ctx.csrf,
         };
-        return Ok(ctx.page(language.say("New token", "Neues Token"), &scan.render(language), None));
+        return Ok(ctx.page(language.say(msg::common_new_token), &scan.render(language), None));
     }
     if let Some(page) = device_page(&enrolled, (&login, &realm), &back, &ctx) {
-        return Ok(ctx.page(language.say("New token", "Neues Token"), &page, None));
+        return Ok(ctx.page(language.say(msg::common_new_token), &page, None));
     }
     let texts = one_time_details(&enrolled);
     if !texts.is_empty() {
         let page = one_time_secrets_page(language, serial, &texts, &back);
-        return Ok(ctx.page(language.say("New token", "Neues Token"), &page, None));
+        return Ok(ctx.page(language.say(msg::common_new_token), &page, None));
     }
     Ok(Flash::new("create", serial).redirect_to(call, &back))
 }
@@ -215,7 +216,7 @@ async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     let (until, back) = (ctx.timestamp(call, invitation.expires_at), user_url(&realm, &login));
     let page =
         link_page(ctx.language, invitation.link.expose(), invitation.sent_to.as_deref(), &until, &back);
-    Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
+    Ok(ctx.page(ctx.language.say(msg::common_new_token), &page, None))
 }
 
 /// Renders the follow-up page for phone pairing, passkeys and recovery codes.
@@ -281,7 +282,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
         Some(&problem),
         &ctx,
     );
-    Ok(ctx.page(ctx.language.say("New token", "Neues Token"), &page, None))
+    Ok(ctx.page(ctx.language.say(msg::common_new_token), &page, None))
 }
 
 /// Returns the enrollment details that are shown only once.
@@ -327,12 +328,9 @@ async fn verify_first_code(call: &mut Call) -> Result<Reply, Failure> {
     }
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let language = ctx.language;
-    let problem = language.say(
-        "Incorrect code. Wait for the next one and try again.",
-        "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
-    );
+    let problem = language.say(msg::common_incorrect_code_wait_for);
     let page =
         FirstCodeForm { serial: &serial, digits, return_url: &back, problem: Some(problem), csrf: &ctx.csrf }
             .page(language);
-    Ok(ctx.page(language.say("New token", "Neues Token"), &page, None))
+    Ok(ctx.page(language.say(msg::common_new_token), &page, None))
 }

@@ -1,8 +1,7 @@
 //! Renders the enrollment form, the QR code and the prompt for the first code.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Label, Language, msg, say};
 
 use crate::components::form::{dropdown, text, url_encode};
 use crate::components::{Form, Icon, authenticator, field, hidden_input};
@@ -58,28 +57,28 @@ impl EnrollMethod {
     ];
 
     /// Returns the code, and the English and German name.
-    const fn names(self) -> (&'static str, &'static str, &'static str) {
+    const fn names(self) -> (&'static str, Label) {
         match self {
-            Self::App => ("totp", "Authenticator app", "Authenticator-App"),
-            Self::Hardware => ("stock", "Hardware token", "Hardware-Token"),
-            Self::Sms => ("sms", "SMS", "SMS"),
-            Self::Email => ("email", "Email", "E-Mail"),
-            Self::Voice => ("voice", "Phone call", "Anruf"),
-            Self::Yubikey => ("yubikey", "YubiKey", "YubiKey"),
-            Self::Yubico => ("yubico", "YubiKey (YubiCloud)", "YubiKey (YubiCloud)"),
-            Self::Hotp => ("hmac", "Counter-based app (HOTP)", "Zählerbasierte App (HOTP)"),
-            Self::Motp => ("motp", "mOTP", "mOTP"),
-            Self::Password => ("pw", "Password", "Passwort"),
-            Self::PinOnly => ("spass", "PIN only", "Nur PIN"),
-            Self::DayPassword => ("dpw", "Daily password", "Tagespasswort"),
-            Self::Ocra => ("ocra2", "Signing app (OCRA2)", "Signatur-App (OCRA2)"),
-            Self::Forward => ("forward", "Forwarding token", "Weiterleitung"),
-            Self::Remote => ("remote", "Remote server", "Remote-Server"),
-            Self::Radius => ("radius", "RADIUS server", "RADIUS-Server"),
-            Self::Push => ("push", "Push notification", "Push-Nachricht"),
-            Self::Qr => ("qr", "QR code login", "QR-Code-Anmeldung"),
-            Self::Passkey => ("fido2", "Security key", "Sicherheitsschlüssel"),
-            Self::RecoveryCodes => ("tan", "Recovery codes", "Notfallcodes"),
+            Self::App => ("totp", msg::common_authenticator_app),
+            Self::Hardware => ("stock", msg::common_hardware_token),
+            Self::Sms => ("sms", msg::common_sms),
+            Self::Email => ("email", msg::common_email),
+            Self::Voice => ("voice", msg::common_phone_call),
+            Self::Yubikey => ("yubikey", msg::common_yubikey),
+            Self::Yubico => ("yubico", msg::enroll_yubikey_yubicloud),
+            Self::Hotp => ("hmac", msg::common_counter_based_app_hotp),
+            Self::Motp => ("motp", msg::enroll_motp),
+            Self::Password => ("pw", msg::common_password),
+            Self::PinOnly => ("spass", msg::common_pin_only),
+            Self::DayPassword => ("dpw", msg::common_daily_password),
+            Self::Ocra => ("ocra2", msg::enroll_signing_app_ocra2),
+            Self::Forward => ("forward", msg::common_forwarding_token),
+            Self::Remote => ("remote", msg::common_remote_server),
+            Self::Radius => ("radius", msg::common_radius_server),
+            Self::Push => ("push", msg::common_push_notification),
+            Self::Qr => ("qr", msg::common_qr_code_login),
+            Self::Passkey => ("fido2", msg::enroll_security_key),
+            Self::RecoveryCodes => ("tan", msg::common_recovery_codes),
         }
     }
 
@@ -89,8 +88,8 @@ impl EnrollMethod {
     }
 
     const fn name(self, language: Language) -> &'static str {
-        let (_, english, german) = self.names();
-        language.say(english, german)
+        let (_, text) = self.names();
+        language.say(text)
     }
 
     pub(crate) fn parse(code: &str) -> Self {
@@ -130,16 +129,16 @@ impl EnrollForm<'_> {
 
     pub(crate) fn render(&self, language: Language) -> Html {
         let title = match self.name {
-            "" => language.say("New token", "Neues Token").to_owned(),
-            name => say!(language, "New token for {name}", "Neues Token für {name}"),
+            "" => language.say(msg::common_new_token).to_owned(),
+            name => say!(language, enroll_new_token_for_name, name),
         };
         html! {
             div.work.person {
                 header.head { h1 { (title) } }
-                nav.chips.ways aria-label=(language.say("Token type", "Token-Typ")) {
+                nav.chips.ways aria-label=(language.say(msg::common_token_type)) {
                     @for method in EnrollMethod::COMMON { (self.method_link(language, method)) }
                     details open[EnrollMethod::OTHER_METHODS.contains(&self.method)] {
-                        summary.chip { (language.say("More", "Mehr")) }
+                        summary.chip { (language.say(msg::common_more)) }
                         @for method in EnrollMethod::OTHER_METHODS {
                             @if self.offers_pin || method != EnrollMethod::PinOnly { (self.method_link(language, method)) }
                         }
@@ -158,17 +157,17 @@ impl EnrollForm<'_> {
     fn fields(&self, language: Language) -> Html {
         let is_new_token = self.method != EnrollMethod::Hardware;
         let (action, verb) = if self.method.generates_codes() {
-            ("create", language.say("Show QR code", "QR-Code anzeigen"))
+            ("create", language.say(msg::enroll_show_qr_code))
         } else if is_new_token {
-            ("create", language.say("Enroll", "Ausrollen"))
+            ("create", language.say(msg::enroll_enroll))
         } else {
-            ("assign", language.say("Assign", "Zuweisen"))
+            ("assign", language.say(msg::common_assign))
         };
         html! {
             @if self.needs_public_url {
                 p.problem role="alert" {
-                    (language.say("Links need the cluster’s public URL. ", "Links brauchen die öffentliche URL des Clusters. "))
-                    a href="/manage/self-service" { (language.say("Set the public URL", "Öffentliche URL festlegen")) }
+                    (language.say(msg::enroll_links_need_clusters_public))
+                    a href="/manage/self-service" { (language.say(msg::common_set_public_url)) }
                 }
             } @else if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
             (hidden_input("type", self.method.code()))
@@ -177,20 +176,20 @@ impl EnrollForm<'_> {
             @if is_new_token {
                 details open[self.method == EnrollMethod::PinOnly] {
                     @if self.offers_pin {
-                        summary { (language.say("PIN and description", "PIN und Beschreibung")) }
-                        (field("pin", "PIN", language.say("Optional. Entered before the code.", "Optional. Wird vor dem Code eingegeben."), None,
+                        summary { (language.say(msg::enroll_pin_and_description)) }
+                        (field("pin", "PIN", language.say(msg::enroll_optional_entered_before_code), None,
                             &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password"; }))
                     } @else {
-                        summary { (language.say("Description and serial", "Beschreibung und Seriennummer")) }
+                        summary { (language.say(msg::enroll_description_and_serial)) }
                     }
-                    (field("description", language.say("Description", "Beschreibung"), language.say("For example: iPhone", "Zum Beispiel: iPhone"), None, &text("description", "text", "")))
-                    (field("serial", language.say("Serial", "Seriennummer"), "", None, &text("serial", "text", self.serial)))
+                    (field("description", language.say(msg::common_description), language.say(msg::enroll_for_example_iphone), None, &text("description", "text", "")))
+                    (field("serial", language.say(msg::common_serial), "", None, &text("serial", "text", self.serial)))
                 }
             }
             div.buttons {
                 button.button.main name="action" value=(action) { (verb) }
                 @if matches!(self.method, EnrollMethod::App | EnrollMethod::Hotp | EnrollMethod::Push | EnrollMethod::Qr | EnrollMethod::Passkey) {
-                    button.button name="action" value="invite" { (language.say("Send a link instead", "Stattdessen Link senden")) }
+                    button.button name="action" value="invite" { (language.say(msg::enroll_send_link_instead)) }
                 }
             }
         }
@@ -204,7 +203,7 @@ impl EnrollForm<'_> {
             self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())).collect();
         html! {
             div.pair {
-                (field("user", language.say("Username", "Benutzername"), language.say("Leave empty to create an unassigned token.", "Leer lassen, um das Token nicht zuzuweisen."), None,
+                (field("user", language.say(msg::common_username), language.say(msg::enroll_leave_empty_create_unassigned), None,
                     &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" spellcheck="false" autofocus; }))
                 (field("realm", "Realm", "", None, &dropdown("realm", &realms, self.realm)))
             }
@@ -214,68 +213,59 @@ impl EnrollForm<'_> {
     fn type_specific_fields(&self, language: Language) -> Html {
         match self.method {
             EnrollMethod::App => html! {
-                p.soft { (language.say("An app on the phone shows a code. The next page lists suitable apps.", "Eine App auf dem Handy zeigt einen Code. Geeignete Apps nennt die nächste Seite.")) }
+                p.soft { (language.say(msg::enroll_app_on_phone_shows)) }
                 (advanced_options(language, true))
             },
             EnrollMethod::Hotp => html! {
-                p.soft { (language.say("For apps and devices that show the next code at the press of a button.", "Für Apps und Geräte, die den nächsten Code auf Knopfdruck zeigen.")) }
+                p.soft { (language.say(msg::enroll_for_apps_and_devices)) }
                 (advanced_options(language, false))
             },
             EnrollMethod::Hardware => self.serial_field(language),
             EnrollMethod::Sms | EnrollMethod::Voice => html! {
-                (text_field("phone", language.say("Phone number", "Telefonnummer"), "", self.target))
+                (text_field("phone", language.say(msg::enroll_phone_number), "", self.target))
                 (hidden_input("genkey", "1"))
             },
             EnrollMethod::Email => html! {
-                (text_field("email_address", language.say("Email address", "E-Mail-Adresse"), "", self.target))
+                (text_field("email_address", language.say(msg::common_email_address), "", self.target))
                 (hidden_input("genkey", "1"))
             },
             EnrollMethod::Yubikey => html! {
-                (secret_field("otpkey", language.say("Secret key (hexadecimal)", "Geheimer Schlüssel (hexadezimal)"), language.say("From the file written by YubiKey Manager. To add keys in bulk, use Import or run tessera token program-yubikeys.", "Aus der Datei des YubiKey Managers. Für viele Schlüssel nutzen Sie den Import oder tessera token program-yubikeys.")))
-                (text_field("public_uid", language.say("Public ID", "Öffentliche Kennung"), language.say("The fixed prefix of every code, if any", "Das feste Präfix jedes Codes, falls vorhanden"), ""))
+                (secret_field("otpkey", language.say(msg::enroll_secret_key_hexadecimal), language.say(msg::enroll_from_file_written_by)))
+                (text_field("public_uid", language.say(msg::enroll_public_id), language.say(msg::enroll_fixed_prefix_every_code), ""))
             },
-            EnrollMethod::Yubico => text_field(
-                "yubico.tokenid",
-                language.say(
-                    "Public ID (first 12 characters of a code)",
-                    "Öffentliche Kennung (die ersten 12 Zeichen eines Codes)",
-                ),
-                "",
-                "",
-            ),
-            EnrollMethod::Motp => html! {
-                (secret_field("otpkey", language.say("App secret", "Secret der App"), language.say("16 or 32 hexadecimal digits", "16 oder 32 hexadezimale Ziffern")))
-                (secret_field("otppin", language.say("App PIN", "PIN der App"), ""))
-            },
-            EnrollMethod::Password => secret_field("otpkey", language.say("Password", "Passwort"), ""),
-            EnrollMethod::PinOnly => {
-                html! { p.soft { (language.say("Anyone who knows the PIN can log in. Use only for tests and emergencies.", "Zur Anmeldung genügt die PIN. Nur für Tests und Notfälle geeignet.")) } }
+            EnrollMethod::Yubico => {
+                text_field("yubico.tokenid", language.say(msg::enroll_public_id_first_12), "", "")
             }
-            EnrollMethod::DayPassword => secret_field("otpkey", language.say("Secret", "Secret"), ""),
+            EnrollMethod::Motp => html! {
+                (secret_field("otpkey", language.say(msg::enroll_app_secret), language.say(msg::enroll_16_or_32_hexadecimal)))
+                (secret_field("otppin", language.say(msg::common_app_pin), ""))
+            },
+            EnrollMethod::Password => secret_field("otpkey", language.say(msg::common_password), ""),
+            EnrollMethod::PinOnly => {
+                html! { p.soft { (language.say(msg::enroll_anyone_who_knows_pin)) } }
+            }
+            EnrollMethod::DayPassword => secret_field("otpkey", language.say(msg::enroll_secret), ""),
             EnrollMethod::Ocra => html! {
-                (text_field("ocrasuite", language.say("Suite", "Suite"), "OCRA-1:HOTP-SHA256-8:QN08", ""))
+                (text_field("ocrasuite", language.say(msg::enroll_suite), "OCRA-1:HOTP-SHA256-8:QN08", ""))
                 (hidden_input("genkey", "1"))
                 (hidden_input("sharedsecret", "1"))
             },
-            EnrollMethod::Forward => text_field(
-                "forward.serial",
-                language.say("Target token serial", "Seriennummer des Ziel-Tokens"),
-                "",
-                "",
-            ),
+            EnrollMethod::Forward => {
+                text_field("forward.serial", language.say(msg::enroll_target_token_serial), "", "")
+            }
             EnrollMethod::Remote => remote_fields(language),
             EnrollMethod::Radius => radius_fields(language),
             EnrollMethod::Push => html! {
-                p.soft { (language.say("The user approves each login on their phone. A policy selects either privacyIDEA Authenticator or the LinOTP app.", "Jede Anmeldung wird auf dem Handy bestätigt, je nach Richtlinie mit dem privacyIDEA Authenticator oder der LinOTP-App.")) }
+                p.soft { (language.say(msg::enroll_user_approves_each_login)) }
             },
             EnrollMethod::Qr => html! {
-                p.soft { (language.say("The user scans a QR code at each login and enters the response. The phone can be offline.", "Bei jeder Anmeldung wird ein QR-Code gescannt und die Antwort eingegeben. Das Handy darf offline sein.")) }
+                p.soft { (language.say(msg::enroll_user_scans_qr_code)) }
             },
             EnrollMethod::Passkey => html! {
-                p.soft { (language.say("Register a key on this computer, then hand it to the user. Users must set up phone passkeys themselves.", "Registrieren Sie einen Schlüssel an diesem Computer und übergeben Sie ihn dann. Passkeys auf dem eigenen Handy richten Benutzer selbst ein.")) }
+                p.soft { (language.say(msg::enroll_register_key_on_computer)) }
             },
             EnrollMethod::RecoveryCodes => html! {
-                p.soft { (language.say("Ten printable single-use codes.", "Zehn Einmalcodes zum Ausdrucken.")) }
+                p.soft { (language.say(msg::enroll_ten_printable_single_use)) }
             },
         }
     }
@@ -286,11 +276,8 @@ impl EnrollForm<'_> {
                 value=(self.unassigned_serials.first().filter(|_| self.unassigned_serials.len() == 1).map_or("", String::as_str));
             datalist #stock { @for serial in self.unassigned_serials { option value=(serial) {} } }
         };
-        let help = language.say(
-            "It is printed on the back. You can also enter a code from the token.",
-            "Sie steht auf der Rückseite. Sie können auch einen Code des Tokens eingeben.",
-        );
-        field("serial", language.say("Serial", "Seriennummer"), help, None, &input)
+        let help = language.say(msg::enroll_printed_on_back_can);
+        field("serial", language.say(msg::common_serial), help, None, &input)
     }
 }
 
@@ -305,19 +292,19 @@ fn secret_field(name: &str, label: &str, help: &str) -> Html {
 
 /// Renders the advanced options: entering an existing seed and choosing the OTP format.
 fn advanced_options(language: Language, is_time_based: bool) -> Html {
-    let default_label = language.say("Default", "Standard");
+    let default_label = language.say(msg::common_default);
     html! {
         details {
-            summary { (language.say("Advanced options", "Erweiterte Optionen")) }
-            (secret_field("otpkey", language.say("Seed", "Seed"),
-                language.say("Hexadecimal. Leave empty to generate one.", "Hexadezimal. Leer lassen, um einen zu erzeugen.")))
+            summary { (language.say(msg::common_advanced_options)) }
+            (secret_field("otpkey", language.say(msg::enroll_seed),
+                language.say(msg::enroll_hexadecimal_leave_empty_generate)))
             div.pair {
-                (field("otplen", language.say("Code length", "Code-Länge"), "", None,
+                (field("otplen", language.say(msg::common_code_length), "", None,
                     &dropdown("otplen", &[("", default_label), ("6", "6"), ("8", "8")], "")))
                 (field("hashlib", "Hash", "", None,
                     &dropdown("hashlib", &[("", default_label), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], "")))
                 @if is_time_based {
-                    (field("timeStep", language.say("Time step (seconds)", "Zeitschritt (Sekunden)"), "", None,
+                    (field("timeStep", language.say(msg::common_time_step_seconds), "", None,
                         &dropdown("timeStep", &[("", default_label), ("30", "30"), ("60", "60")], "")))
                 }
             }
@@ -328,18 +315,18 @@ fn advanced_options(language: Language, is_time_based: bool) -> Html {
 
 fn remote_fields(language: Language) -> Html {
     html! {
-        (text_field("remote.server", language.say("Server URL", "Server-URL"), "https://otp.example.com", ""))
-        (text_field("remote.serial", language.say("Remote serial", "Remote-Seriennummer"), language.say("Or enter a remote user below", "Oder unten einen Benutzer angeben"), ""))
-        (text_field("remote.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
-        (text_field("remote.realm", language.say("Remote realm", "Remote-Realm"), "", ""))
+        (text_field("remote.server", language.say(msg::enroll_server_url), "https://otp.example.com", ""))
+        (text_field("remote.serial", language.say(msg::enroll_remote_serial), language.say(msg::enroll_or_enter_remote_user), ""))
+        (text_field("remote.user", language.say(msg::enroll_remote_user), "", ""))
+        (text_field("remote.realm", language.say(msg::common_remote_realm), "", ""))
     }
 }
 
 fn radius_fields(language: Language) -> Html {
     html! {
         (text_field("radius.server", "Server", "radius.example.com:1812", ""))
-        (text_field("radius.user", language.say("Remote user", "Remote-Benutzer"), "", ""))
-        (secret_field("radius.secret", language.say("Shared secret", "Shared Secret"), ""))
+        (text_field("radius.user", language.say(msg::enroll_remote_user), "", ""))
+        (secret_field("radius.secret", language.say(msg::common_shared_secret), ""))
     }
 }
 
@@ -371,27 +358,27 @@ impl ScanPage<'_> {
             div.work.person {
                 header.head {
                     h1 {
-                        @if self.name.is_empty() { (language.say("Set up the phone", "Das Handy einrichten")) }
-                        @else { (say!(language, "Set up the phone for {0}", "Das Handy von {0} einrichten", self.name)) }
+                        @if self.name.is_empty() { (language.say(msg::enroll_set_up_phone)) }
+                        @else { (say!(language, enroll_set_up_phone_for, name = self.name)) }
                     }
                 }
                 ol.steps {
                     li.card.step {
                         div.text {
-                            h2 { (language.say("Add the account to the app", "Das Konto zur App hinzufügen")) }
-                            p.soft { (authenticator::suitable_apps(language, self.url)) " " (language.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie in der App auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) }
+                            h2 { (language.say(msg::enroll_add_account_app)) }
+                            p.soft { (authenticator::suitable_apps(language, self.url)) " " (language.say(msg::enroll_tap_add_or_in)) }
                             details data-secret {
-                                summary { (language.say("Can’t scan the code?", "Scannen nicht möglich?")) }
-                                p { (language.say("Type this key into the app: ", "Diesen Schlüssel in die App eingeben: ")) span.code { (self.key) } }
+                                summary { (language.say(msg::common_cant_scan_code)) }
+                                p { (language.say(msg::enroll_type_key_into_app)) span.code { (self.key) } }
                                 (authenticator::manual_settings(language, self.url))
-                                p { a href=(self.url) { (language.say("Open the app on this device", "Die App auf diesem Gerät öffnen")) } }
+                                p { a href=(self.url) { (language.say(msg::enroll_open_app_on_device)) } }
                             }
                         }
-                        img.qr data-secret src=(self.image) alt=(language.say("QR code", "QR-Code"));
+                        img.qr data-secret src=(self.image) alt=(language.say(msg::common_qr_code));
                     }
                     li.card.step { (self.first_code_form().render(language)) }
                 }
-                p.soft.small { (language.say("The token is activated once you enter a valid code.", "Das Token wird aktiviert, sobald Sie einen gültigen Code eingeben.")) }
+                p.soft.small { (language.say(msg::enroll_token_activated_once_enter)) }
             }
         }
     }
@@ -422,12 +409,12 @@ impl FirstCodeForm<'_> {
                 (hidden_input("serial", serial))
                 (hidden_input("back", back))
                 (hidden_input("digits", &digits.to_string()))
-                h2 { label for="code" { (language.say("Enter the code from the app", "Code aus der App eingeben")) } }
+                h2 { label for="code" { (language.say(msg::enroll_enter_code_from_app)) } }
                 @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
-                @else { p.soft { (language.say("The code is checked as soon as you finish typing.", "Der Code wird geprüft, sobald er vollständig ist.")) } }
+                @else { p.soft { (language.say(msg::common_code_checked_as_soon)) } }
                 div.try {
                     input.input.digits #code name="otp" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits) required autofocus;
-                    button.button.main { (language.say("Finish", "Fertig")) }
+                    button.button.main { (language.say(msg::common_finish)) }
                 }
             }
         }
@@ -442,10 +429,10 @@ pub(crate) fn one_time_secrets_page(
 ) -> Html {
     html! {
         div.work.person {
-            header.head { h1 { (say!(language, "{serial} enrolled", "{serial} ausgerollt")) } }
-            p.soft { (language.say("These details will not be shown again.", "Diese Angaben werden nur einmal angezeigt.")) }
+            header.head { h1 { (say!(language, enroll_serial_enrolled, serial)) } }
+            p.soft { (language.say(msg::enroll_these_details_will_not)) }
             dl.facts data-secret { @for (name, text) in texts { dt { (name) } dd.code { (text) } } }
-            p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
+            p { a.button.main href=(back) { (Icon::Check) (language.say(msg::common_done)) } }
         }
     }
 }

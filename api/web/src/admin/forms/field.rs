@@ -1,8 +1,8 @@
 //! The rows of a form's table, and their controls.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_core::configuration::fields::FieldType;
+use tessera_texts::{Language, msg};
 
 use crate::components::form::checkbox;
 use crate::components::{Icon, hidden_input};
@@ -122,7 +122,7 @@ impl<'a> Field<'a> {
 
     pub(super) fn summary(&self, language: Language) -> Option<String> {
         let value = self.values.join(", ");
-        let value = if value.is_empty() { language.say("empty", "leer") } else { &value };
+        let value = if value.is_empty() { language.say(msg::common_empty) } else { &value };
         self.is_main.then(|| format!("{}: {value}", self.label))
     }
 }
@@ -187,10 +187,7 @@ impl<'a> Shown<'a> {
 
     pub(super) fn render(&self, language: Language) -> Html {
         let Field { name, label, control, help, class, after, .. } = self.field;
-        let reenter = language.say(
-            "Enter it again. It is never sent back to the browser.",
-            "Bitte erneut eingeben: Der Wert wird nie an den Browser zurückgesendet.",
-        );
+        let reenter = language.say(msg::form_enter_again_never_sent);
         html! {
             @if matches!(control, Control::Hidden | Control::Checkbox) { (self.input()) (after) } @else {
                 div.field.(class) {

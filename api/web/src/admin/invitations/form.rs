@@ -1,8 +1,6 @@
 //! Renders the form that starts an invitation job.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::rollout::invitations::{EMAILS_PER_MINUTE_MAX, REMINDERS_MAX, VALID_DAYS_MAX};
 use tessera_core::decide::rollout::method_check::MethodProblem;
 use tessera_core::decide::rollout::user_list::{UserFilter, UserStatusPage};
@@ -10,6 +8,7 @@ use tessera_core::decide::user_status::UserStatus;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InvitationOptionsV1, TokenType};
 use tessera_core::user::RealmName;
+use tessera_texts::{Language, msg, say};
 
 use super::view::{method_name, parent_links};
 use crate::admin::user_list::view::{
@@ -37,19 +36,19 @@ impl Method {
         let reason = match self.problem.as_ref().map(Option::as_ref).transpose()? {
             Err(refusal) => {
                 let cause = problem_text(refusal);
-                return Some(say!(language, "{name} could not be checked: {cause}", "{name} konnte nicht geprüft werden: {cause}"));
+                return Some(say!(language, invitation_name_could_not_checked, name, cause));
             }
             Ok(MethodProblem::Enrollment(refusal)) => &problem_text(refusal),
-            Ok(MethodProblem::NotAccepted(application)) => &say!(language, "{application} does not accept it.", "{application} akzeptiert diese Methode nicht."),
-            Ok(MethodProblem::NoApplication) => language.say("No application of this realm accepts it.", "Keine Anwendung dieses Realms akzeptiert diese Methode."),
-            Ok(MethodProblem::NoPasskeyDomain) => language.say(
-                "Passkeys need a domain. Turn on self-service with a public URL that has one.",
-                "Passkeys benötigen eine Domain. Aktivieren Sie den Self-Service mit einer entsprechenden öffentlichen URL."),
-            Ok(MethodProblem::NoPushService) => language.say(
-                "Choose the privacyIDEA Authenticator in a policy, or set up the push service of LinOTP’s app.",
-                "Wählen Sie per Richtlinie den privacyIDEA Authenticator, oder richten Sie den Push-Dienst der LinOTP-App ein."),
+            Ok(MethodProblem::NotAccepted(application)) => {
+                &say!(language, invitation_application_does_not_accept, application)
+            }
+            Ok(MethodProblem::NoApplication) => language.say(msg::invitation_no_application_realm_accepts),
+            Ok(MethodProblem::NoPasskeyDomain) => language.say(msg::invitation_passkeys_need_domain_turn),
+            Ok(MethodProblem::NoPushService) => {
+                language.say(msg::invitation_choose_privacyidea_authenticator_in)
+            }
         };
-        Some(say!(language, "{name} is not available. {reason}", "{name} ist nicht verfügbar. {reason}"))
+        Some(say!(language, invitation_name_not_available_reason, name, reason))
     }
 }
 
@@ -76,7 +75,7 @@ impl InvitationForm<'_> {
     pub(super) fn render(&self, language: Language) -> Html {
         html! {
             div.work.invitations {
-                div { (parent_links(language)) h1 { (language.say("Invite users", "Benutzer einladen")) } }
+                div { (parent_links(language)) h1 { (language.say(msg::invitation_invite_users)) } }
                 @if self.realms.len() > 1 {
                     nav.chips aria-label="Realms" {
                         @for realm in self.realms {
@@ -87,7 +86,7 @@ impl InvitationForm<'_> {
                     }
                 }
                 @if let Some(text) = self.problem {
-                    (Note { tone: Tone::Error, title: language.say("No invitations were sent", "Es wurden keine Einladungen gesendet"), text, buttons: None }.inline())
+                    (Note { tone: Tone::Error, title: language.say(msg::invitation_no_invitations_sent), text, buttons: None }.inline())
                 }
                 (resolver_warnings(language, self.recipients))
                 (self.missing_configuration(language))
@@ -119,11 +118,9 @@ impl InvitationForm<'_> {
         let users = list_url(self.filter, Some(UserStatus::NotEnrolled));
         let note = Note {
             tone: Tone::Warn,
-            title: language.say("No method can be set up by invitation", "Keine Methode lässt sich per Einladung einrichten"),
-            text: language.say(
-                "Remove one of the obstacles below, or add a token on each user’s page.",
-                "Beheben Sie eine der folgenden Ursachen, oder fügen Sie auf der Seite jedes Benutzers ein Token hinzu."),
-            buttons: Some(button("", &users, None, language.say("Show the users", "Benutzer anzeigen"))),
+            title: language.say(msg::invitation_no_method_can_set),
+            text: language.say(msg::invitation_remove_one_obstacles_below),
+            buttons: Some(button("", &users, None, language.say(msg::invitation_show_users))),
         };
         html! {
             (note.inline())
@@ -133,14 +130,7 @@ impl InvitationForm<'_> {
 
     fn missing_configuration(&self, language: Language) -> Html {
         let note = |title, url, label| {
-            let text = if self.may_configure {
-                ""
-            } else {
-                language.say(
-                    "Ask an Owner to set this up.",
-                    "Bitten Sie einen Administrator mit allen Rechten, dies einzurichten.",
-                )
-            };
+            let text = if self.may_configure { "" } else { language.say(msg::invitation_ask_owner_set_up) };
             Note {
                 tone: Tone::Warn,
                 title,
@@ -151,12 +141,12 @@ impl InvitationForm<'_> {
         };
         html! {
             @if !self.has_public_url {
-                (note(language.say("Enrollment links need a public URL", "Einrichtungslinks benötigen eine öffentliche URL"),
-                    "/manage/self-service", language.say("Set the public URL", "Öffentliche URL festlegen")))
+                (note(language.say(msg::invitation_enrollment_links_need_public),
+                    "/manage/self-service", language.say(msg::common_set_public_url)))
             }
             @if !self.has_email_provider {
-                (note(language.say("Invitations need a mail server", "Einladungen benötigen einen Mailserver"),
-                    "/manage/messages/email/new", language.say("Add a mail server", "Mailserver hinzufügen")))
+                (note(language.say(msg::invitation_invitations_need_mail_server),
+                    "/manage/messages/email/new", language.say(msg::common_add_mail_server)))
             }
         }
     }
@@ -164,20 +154,18 @@ impl InvitationForm<'_> {
     fn summary(&self, language: Language) -> Html {
         let UserFilter { realm, group, search } = self.filter;
         html! {
-            p { (language.say(
-                "Each user receives a personal link that works once. Users who already have a token or a valid link are left out.",
-                "Jeder Benutzer erhält einen persönlichen, einmal verwendbaren Link. Benutzer mit einem Token oder einem gültigen Link werden ausgelassen.")) }
+            p { (language.say(msg::invitation_each_user_receives_personal)) }
             dl.facts {
                 dt { "Realm" } dd { (realm) }
-                @if !group.is_empty() { dt { (language.say("Group", "Gruppe")) } dd { (group) } }
-                @if !search.is_empty() { dt { (language.say("Search", "Suche")) } dd { (search) } }
-                dt { (language.say("Not enrolled", "Nicht eingerichtet")) }
+                @if !group.is_empty() { dt { (language.say(msg::common_group)) } dd { (group) } }
+                @if !search.is_empty() { dt { (language.say(msg::invitation_search)) } dd { (search) } }
+                dt { (language.say(msg::common_not_enrolled)) }
                 dd {
                     (language.number(self.recipients.total)) " · "
-                    a href=(list_url(self.filter, Some(UserStatus::NotEnrolled))) { (language.say("View or filter", "Ansehen oder filtern")) }
+                    a href=(list_url(self.filter, Some(UserStatus::NotEnrolled))) { (language.say(msg::invitation_view_or_filter)) }
                 }
                 @if self.recipients.without_email > 0 {
-                    dt { (language.say("Without an email address", "Ohne E-Mail-Adresse")) } dd { (language.number(self.recipients.without_email)) }
+                    dt { (language.say(msg::invitation_without_email_address)) } dd { (language.number(self.recipients.without_email)) }
                 }
             }
         }
@@ -193,7 +181,7 @@ impl InvitationForm<'_> {
                 &html! { input.input type="number" name=(name) id=(name) value=(value) min=(min) max=(max) required; },
             )
         };
-        let (options, count) = (self.options, language.number(self.email_count()));
+        let options = self.options;
         let types = html! {
             select.input name="type" id="type" required {
                 @for method in self.methods {
@@ -207,28 +195,25 @@ impl InvitationForm<'_> {
         html! {
             (hidden_input("realm", &self.filter.realm)) (hidden_input("group", &self.filter.group)) (hidden_input("q", &self.filter.search))
             div.pair {
-                (field("type", language.say("Method", "Methode"), "", None, &types))
-                (number("valid_days", language.say("Link lifetime in days", "Gültigkeit des Links in Tagen"), "", [options.valid_days, 1, VALID_DAYS_MAX]))
+                (field("type", language.say(msg::common_method), "", None, &types))
+                (number("valid_days", language.say(msg::invitation_link_lifetime_in_days), "", [options.valid_days, 1, VALID_DAYS_MAX]))
             }
             @for remark in self.methods.iter().filter_map(|method| method.remark(language)) { p.soft.small { (remark) } }
             div.pair {
-                (number("reminders", language.say("Reminders", "Erinnerungen"),
-                    language.say("Sent only while a link is unused and valid.", "Nur solange ein Link unbenutzt und gültig ist."), [options.reminders, 0, REMINDERS_MAX]))
-                (number("reminder_days", language.say("Days between reminders", "Tage zwischen Erinnerungen"), "", [options.reminder_interval_days, 1, VALID_DAYS_MAX]))
+                (number("reminders", language.say(msg::invitation_reminders),
+                    language.say(msg::invitation_sent_only_while_link), [options.reminders, 0, REMINDERS_MAX]))
+                (number("reminder_days", language.say(msg::invitation_days_between_reminders), "", [options.reminder_interval_days, 1, VALID_DAYS_MAX]))
             }
-            (number("rate", language.say("Emails per minute", "E-Mails pro Minute"),
-                language.say("Stay below your mail server's sending limit.", "Bleiben Sie unter dem Sendelimit Ihres Mailservers."), [options.emails_per_minute, 1, EMAILS_PER_MINUTE_MAX]))
+            (number("rate", language.say(msg::invitation_emails_per_minute),
+                language.say(msg::invitation_stay_below_mail_servers), [options.emails_per_minute, 1, EMAILS_PER_MINUTE_MAX]))
             @if self.has_linotp_callers {
-                p.soft { (language.say(
-                    "At applications with LinOTP’s rules, the code alone logs a user in, unless the token gets a PIN or a policy requires the password.",
-                    "Bei Anwendungen mit den Regeln von LinOTP genügt der Code allein, sofern das Token keine PIN erhält und keine Richtlinie das Passwort verlangt.")) }
+                p.soft { (language.say(msg::invitation_at_applications_with_linotps)) }
             }
             div.buttons {
                 button.button.main name="action" value="start" {
-                    @if self.email_count() == 1 { (language.say("Send 1 invitation", "1 Einladung senden")) }
-                    @else { (say!(language, "Send {count} invitations", "{count} Einladungen senden")) }
+                    (say!(language, invitation_send_count_invitations, count = self.email_count()))
                 }
-                @if self.may_configure { (button("bare", "/manage/branding/mail/invitation", None, language.say("Preview or edit the email", "E-Mail ansehen oder bearbeiten"))) }
+                @if self.may_configure { (button("bare", "/manage/branding/mail/invitation", None, language.say(msg::invitation_preview_or_edit_email))) }
             }
         }
     }

@@ -13,6 +13,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::admin::init_action_name;
 use tessera_core::record::{Channel, TokenType};
 use tessera_core::user::RealmName;
+use tessera_texts::msg;
 
 use super::form::{InvitationForm, Method, OFFERED_TYPES};
 use super::view::{JobPage, job_list, job_url, title};
@@ -129,7 +130,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         problem: problem.as_deref(),
         csrf: &ctx.csrf,
     };
-    Ok(ctx.page(ctx.language.say("Invite users", "Benutzer einladen"), &form.render(ctx.language), None))
+    Ok(ctx.page(ctx.language.say(msg::invitation_invite_users), &form.render(ctx.language), None))
 }
 
 /// `ANY /manage/invitations/{id}`.

@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::rollout::user_list::UserFilter;
 use tessera_core::decide::user_status::UserStatus;
 use tessera_core::record::{InvitationFailure, InvitationJobV1, JobPhase, TokenType};
 use tessera_core::time::UnixMillis;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::tokens::row::user_url;
 use crate::admin::user_list::view::list_url;
@@ -27,7 +26,7 @@ pub(super) fn job_url(id: u32) -> String {
 }
 
 pub(super) fn title(language: Language) -> &'static str {
-    language.say("Invitations", "Einladungen")
+    language.say(msg::common_invitations)
 }
 
 pub(super) fn parent_links(language: Language) -> Html {
@@ -39,7 +38,7 @@ pub(super) fn parent_links(language: Language) -> Html {
 
 pub(super) fn method_name(language: Language, token_type: TokenType) -> String {
     if token_type == TokenType::Hmac {
-        return language.say("Counter-based app (HOTP)", "Zählerbasierte App (HOTP)").to_owned();
+        return language.say(msg::common_counter_based_app_hotp).to_owned();
     }
     // Pass a serial that looks generated, to get the label for an app rather than for a hardware token.
     TokenTypeLabel::new(token_type.name(), "TOTP").name(language).to_owned()
@@ -50,27 +49,27 @@ fn audience(job: &InvitationJobV1) -> String {
 }
 
 fn badge(language: Language, job: &InvitationJobV1) -> Html {
-    let (style, english, german) = match job.phase {
+    let (style, text) = match job.phase {
         JobPhase::Inviting | JobPhase::Reminding if job.last_error.is_some() => {
-            (StatusStyle::Warn, "Delayed", "Verzögert")
+            (StatusStyle::Warn, msg::invitation_delayed)
         }
-        JobPhase::Inviting => (StatusStyle::New, "Sending", "Versand läuft"),
-        JobPhase::Reminding => (StatusStyle::New, "Sending reminders", "Erinnerung läuft"),
-        JobPhase::Revoking => (StatusStyle::New, "Revoking links", "Widerruf läuft"),
-        JobPhase::Waiting if job.is_cancelled => (StatusStyle::Off, "Cancelled", "Abgebrochen"),
+        JobPhase::Inviting => (StatusStyle::New, msg::invitation_sending),
+        JobPhase::Reminding => (StatusStyle::New, msg::invitation_sending_reminders),
+        JobPhase::Revoking => (StatusStyle::New, msg::invitation_revoking_links),
+        JobPhase::Waiting if job.is_cancelled => (StatusStyle::Off, msg::invitation_cancelled),
         JobPhase::Waiting if job.progress.failed > 0 => {
-            (StatusStyle::Warn, "Done, with failures", "Fertig, mit Fehlern")
+            (StatusStyle::Warn, msg::invitation_done_with_failures)
         }
-        JobPhase::Waiting => (StatusStyle::Healthy, "Done", "Fertig"),
-        JobPhase::Finished => (StatusStyle::Off, "Links no longer valid", "Links nicht mehr gültig"),
+        JobPhase::Waiting => (StatusStyle::Healthy, msg::common_done),
+        JobPhase::Finished => (StatusStyle::Off, msg::invitation_links_no_longer_valid),
     };
-    style.badge(&language.say(english, german))
+    style.badge(&language.say(text))
 }
 
 fn sent_count(language: Language, job: &InvitationJobV1) -> String {
     let [sent, total] =
         [job.progress.sent, job.progress.total].map(|count| language.number(u64::from(count)));
-    say!(language, "{sent} of {total} sent", "{sent} von {total} gesendet")
+    say!(language, invitation_sent_total_sent, sent, total)
 }
 
 pub(super) fn job_list(
@@ -85,13 +84,13 @@ pub(super) fn job_list(
                 (breadcrumbs(&[("/manage/users", Section::Users.name(language))], ""))
                 div.head {
                     h1 { (title(language)) }
-                    @if may_start { (button("main", "/manage/invitations/new", None, language.say("Invite users…", "Benutzer einladen…"))) }
+                    @if may_start { (button("main", "/manage/invitations/new", None, language.say(msg::invitation_invite_users_dialog))) }
                 }
             }
             @if jobs.is_empty() {
                 div.empty {
-                    h2 { (language.say("No invitations yet", "Noch keine Einladungen")) }
-                    p.soft { (language.say("Email an enrollment link to every user who has no token.", "Senden Sie allen Benutzern ohne Token einen Einrichtungslink per E-Mail.")) }
+                    h2 { (language.say(msg::invitation_no_invitations_yet)) }
+                    p.soft { (language.say(msg::invitation_email_enrollment_link_every)) }
                 }
             } @else {
                 ul.card.lines {
@@ -128,10 +127,10 @@ impl JobPage<'_> {
             !matches!(job.phase, JobPhase::Waiting | JobPhase::Finished) && !self.confirms_revocation;
         html! {
             div #job .work.invitations data-again=[is_live.then(|| job_url(job.id))] {
-                div { (parent_links(language)) h1 { (say!(language, "Invitations for {0}", "Einladungen für {0}", audience(job))) } }
+                div { (parent_links(language)) h1 { (say!(language, invitation_invitations_for_job, job = audience(job))) } }
                 (self.progress(language))
                 @if let Some(text) = job.last_error.as_deref() {
-                    (Note { tone: Tone::Warn, title: language.say("Sending is paused and will resume automatically", "Der Versand pausiert und wird automatisch fortgesetzt"), text, buttons: None }.inline())
+                    (Note { tone: Tone::Warn, title: language.say(msg::invitation_sending_paused_and_will), text, buttons: None }.inline())
                 }
                 (self.facts(language))
                 @if self.may_change && !matches!(job.phase, JobPhase::Revoking | JobPhase::Finished) { (self.actions(language)) }
@@ -151,13 +150,12 @@ impl JobPage<'_> {
         html! {
             section.card.stack {
                 div.toolbar { h2 { (sent_count(language, job)) } (badge(language, job)) }
-                progress value=(done) max=(progress.total) aria-label=(language.say("Progress", "Fortschritt")) {}
+                progress value=(done) max=(progress.total) aria-label=(language.say(msg::invitation_progress)) {}
                 @if job.phase == JobPhase::Inviting {
-                    p.soft { (say!(language, "At least {minutes} min left. Sending continues if you leave this page.",
-                        "Noch mindestens {minutes} Min. Der Versand läuft weiter, wenn Sie die Seite verlassen.")) }
+                    p.soft { (say!(language, invitation_at_least_minutes_min, minutes)) }
                 } @else if job.phase != JobPhase::Finished {
                     p { a href=(list_url(&filter, Some(UserStatus::Invited))) {
-                        (language.say("View invited users who have not enrolled yet", "Eingeladene Benutzer ohne Token anzeigen"))
+                        (language.say(msg::invitation_view_invited_users_who))
                     } }
                 }
             }
@@ -168,24 +166,21 @@ impl JobPage<'_> {
         let job = self.job;
         let time = |at| (self.localize)(at).render_long(language);
         let counts = [
-            (language.say("Emails per minute", "E-Mails pro Minute"), job.options.emails_per_minute),
-            (
-                language.say("Already enrolled or invited", "Bereits eingerichtet oder eingeladen"),
-                job.progress.skipped,
-            ),
-            (language.say("Failed", "Fehlgeschlagen"), job.progress.failed),
-            (language.say("Reminders sent", "Gesendete Erinnerungen"), job.progress.reminders_sent),
+            (language.say(msg::invitation_emails_per_minute), job.options.emails_per_minute),
+            (language.say(msg::invitation_already_enrolled_or_invited), job.progress.skipped),
+            (language.say(msg::invitation_failed), job.progress.failed),
+            (language.say(msg::invitation_reminders_sent), job.progress.reminders_sent),
         ];
         html! {
             dl.facts {
-                dt { (language.say("Started", "Gestartet")) } dd { (time(job.started_at)) }
-                dt { (language.say("Method", "Methode")) } dd { (method_name(language, job.options.token_type)) }
+                dt { (language.say(msg::invitation_started)) } dd { (time(job.started_at)) }
+                dt { (language.say(msg::common_method)) } dd { (method_name(language, job.options.token_type)) }
                 @for (label, count) in counts { @if count > 0 { dt { (label) } dd { (language.number(u64::from(count))) } } }
-                @if let Some(at) = job.next_reminder_at().filter(|_| self.has_open_links) { dt { (language.say("Next reminder", "Nächste Erinnerung")) } dd { (time(at)) } }
+                @if let Some(at) = job.next_reminder_at().filter(|_| self.has_open_links) { dt { (language.say(msg::invitation_next_reminder)) } dd { (time(at)) } }
                 @if job.phase == JobPhase::Waiting && !self.has_open_links {
-                    dt { (language.say("Open links", "Offene Links")) } dd { (language.say("None", "Keine")) }
+                    dt { (language.say(msg::invitation_open_links)) } dd { (language.say(msg::common_none)) }
                 } @else if job.phase == JobPhase::Waiting {
-                    dt { (language.say("Last link expires", "Letzter Link gültig bis")) } dd { (time(job.links_expire_at)) }
+                    dt { (language.say(msg::invitation_last_link_expires)) } dd { (time(job.links_expire_at)) }
                 }
             }
         }
@@ -197,25 +192,22 @@ impl JobPage<'_> {
             |class, name, label| Form { action: &url, csrf: self.csrf }.button(class, "action", name, label);
         if self.confirms_revocation {
             let buttons = html! {
-                (action("main", "revoke", language.say("Revoke links", "Links widerrufen")))
-                (button("", &url, None, language.say("Keep links", "Links behalten")))
+                (action("main", "revoke", language.say(msg::invitation_revoke_links)))
+                (button("", &url, None, language.say(msg::invitation_keep_links)))
             };
-            let title = language.say("Revoke all unused links?", "Alle unbenutzten Links widerrufen?");
-            let text = language.say(
-                "Users who have not enrolled yet will need a new invitation. Enrolled users keep their tokens.",
-                "Benutzer ohne Token benötigen dann eine neue Einladung. Eingerichtete Token bleiben erhalten.",
-            );
+            let title = language.say(msg::invitation_revoke_all_unused_links);
+            let text = language.say(msg::invitation_users_who_not_enrolled);
             return Note { tone: Tone::Warn, title, text, buttons: Some(buttons) }.inline();
         }
         html! {
             div.buttons {
-                @if job.can_remind(self.now) { (action("", "remind", language.say("Send a reminder now", "Jetzt erinnern"))) }
+                @if job.can_remind(self.now) { (action("", "remind", language.say(msg::invitation_send_reminder_now))) }
                 @if job.phase == JobPhase::Inviting {
-                    (action("", "cancel", language.say("Cancel sending", "Versand abbrechen")))
+                    (action("", "cancel", language.say(msg::invitation_cancel_sending)))
                 } @else if job.phase == JobPhase::Reminding || job.reminders_left > 0 {
-                    (action("", "cancel", language.say("Cancel reminders", "Erinnerungen abbrechen")))
+                    (action("", "cancel", language.say(msg::invitation_cancel_reminders)))
                 }
-                (button("stop", &format!("{url}?ask=revoke"), None, language.say("Revoke unused links…", "Unbenutzte Links widerrufen…")))
+                (button("stop", &format!("{url}?ask=revoke"), None, language.say(msg::invitation_revoke_unused_links)))
             }
         }
     }
@@ -223,15 +215,15 @@ impl JobPage<'_> {
     fn failure_list(&self, language: Language) -> Html {
         html! {
             section.stack {
-                h2 { (language.say("Not invited", "Nicht eingeladen")) }
-                p.soft { (language.say("Fix the cause, then invite these users again.", "Beheben Sie die Ursache und laden Sie diese Benutzer erneut ein.")) }
+                h2 { (language.say(msg::invitation_not_invited)) }
+                p.soft { (language.say(msg::invitation_fix_cause_then_invite)) }
                 ul.card.lines {
                     @for (login, failure) in self.failures.iter().take(LISTED_FAILURES_MAX) {
                         li { a href=(user_url(self.job.realm.as_str(), login)) { (&**login) } ": " (describe(language, failure)) }
                     }
                 }
                 @if self.failures.len() > LISTED_FAILURES_MAX {
-                    p.soft { (language.say("For the full list, run ", "Die vollständige Liste zeigt ")) span.code { "tessera user invitations show " (self.job.id) } }
+                    p.soft { (language.say(msg::invitation_for_full_list_run)) span.code { "tessera user invitations show " (self.job.id) } }
                 }
             }
         }
@@ -239,22 +231,16 @@ impl JobPage<'_> {
 }
 
 fn describe(language: Language, failure: &InvitationFailure) -> String {
-    let (english, german) = match failure {
-        InvitationFailure::NoAddress => ("No email address", "Keine E-Mail-Adresse"),
-        InvitationFailure::NoAccount => (
-            "The account is missing, ambiguous or disabled",
-            "Das Konto fehlt, ist mehrdeutig oder deaktiviert",
-        ),
-        InvitationFailure::Administrator => (
-            "Only an Owner can invite administrators",
-            "Zum Einladen von Administratoren sind alle Rechte nötig",
-        ),
+    let text = match failure {
+        InvitationFailure::NoAddress => msg::invitation_no_email_address,
+        InvitationFailure::NoAccount => msg::invitation_account_missing_ambiguous_or,
+        InvitationFailure::Administrator => msg::invitation_only_owner_can_invite,
         InvitationFailure::Enrollment(cause) => {
-            return say!(language, "Token not created ({cause})", "Token nicht erstellt ({cause})");
+            return say!(language, invitation_token_not_created_cause, cause);
         }
         InvitationFailure::Delivery(cause) => {
-            return say!(language, "Email not sent ({cause})", "E-Mail nicht gesendet ({cause})");
+            return say!(language, invitation_email_not_sent_cause, cause);
         }
     };
-    language.say(english, german).to_owned()
+    language.say(text).to_owned()
 }

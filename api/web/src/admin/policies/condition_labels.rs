@@ -1,8 +1,7 @@
 //! Scope-specific wording for a policy's user, realm, client and time conditions.
 
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::policy::condition::user_list::with_group_names;
+use tessera_texts::{Language, msg, say};
 
 use super::model::Policy;
 use crate::components::role::holder_label;
@@ -29,26 +28,24 @@ pub(crate) fn defaults_to_all_users(scope: &str) -> bool {
 }
 
 pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabels {
-    let say = |english, german| language.say(english, german);
-    let (any_user, no_user) = (say("any user", "ein Benutzer"), say("no user yet", "noch niemand"));
+    let say = |text| language.say(text);
+    let (any_user, no_user) = (say(msg::policy_any_user), say(msg::policy_no_user_yet));
     let (logs_in, end) = match scope {
-        "authentication" | "authorization" => (say(" logs in from ", " von "), say(":", " anmeldet:")),
-        "enrollment" => (say(" gets a token from ", " von "), say(":", " ein Token bekommt:")),
-        "selfservice" => {
-            (say(" manages their tokens from ", " von "), say(":", " um die eigenen Token kümmert:"))
-        }
-        "admin" => (say("", ""), say(":", " arbeitet:")),
-        scope if is_admin_scope(scope) => (say(" works from ", " von "), say(":", " arbeitet:")),
-        _ => (say(", from ", ", von "), ":"),
+        "authentication" | "authorization" => (say(msg::policy_logs_in_from), say(msg::policy_text)),
+        "enrollment" => (say(msg::policy_gets_token_from), say(msg::policy_text_label)),
+        "selfservice" => (say(msg::policy_manages_their_tokens_from), say(msg::policy_text_title)),
+        "admin" => (say(msg::policy_text_text), say(msg::policy_text_2)),
+        scope if is_admin_scope(scope) => (say(msg::policy_works_from), say(msg::policy_text_2)),
+        _ => (say(msg::policy_from), ":"),
     };
     let prefix = match scope {
-        "authentication" | "authorization" | "selfservice" => say("When ", "Wenn sich "),
-        "enrollment" => say("When ", "Wenn "),
-        scope if is_admin_scope(scope) => say("When ", "Wenn "),
-        _ => say("For ", "Für "),
+        "authentication" | "authorization" | "selfservice" => say(msg::policy_when),
+        "enrollment" => say(msg::policy_when_prefix),
+        scope if is_admin_scope(scope) => say(msg::policy_when_prefix),
+        _ => say(msg::policy_for),
     };
     let is_global = is_admin_scope(scope) && scope != "admin";
-    let realm = if scope == "admin" { say(" works in ", " in ") } else { say(" in ", " aus ") };
+    let realm = if scope == "admin" { say(msg::policy_works_in) } else { say(msg::policy_in) };
     ConditionLabels {
         user: prefix,
         realm: (!is_global).then_some(realm),
@@ -56,14 +53,14 @@ pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabe
         time: " ",
         end,
         user_placeholder: match scope {
-            "admin" => say("any administrator", "irgendein Administrator"),
+            "admin" => say(msg::policy_any_administrator),
             scope if defaults_to_all_users(scope) => any_user,
             _ => no_user,
         },
         client_placeholder: if scope == "notification" {
-            say("nowhere yet", "noch nirgends")
+            say(msg::policy_nowhere_yet)
         } else {
-            say("anywhere", "überall")
+            say(msg::policy_anywhere)
         },
     }
 }
@@ -71,10 +68,10 @@ pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabe
 /// Returns preset time windows, each as a policy `time` value and a label.
 pub(crate) fn time_window_presets(language: Language) -> [(&'static str, &'static str); 4] {
     [
-        ("* * * * * *;", language.say("at any time", "zu jeder Zeit")),
-        ("* 8-17 * * 1-5 *", language.say("on weekdays from 08:00 to 18:00", "werktags von 8 bis 18 Uhr")),
-        ("* 20-23,0-5 * * * *", language.say("at night from 20:00 to 06:00", "nachts von 20 bis 6 Uhr")),
-        ("* * * * 0,6 *", language.say("on weekends", "am Wochenende")),
+        ("* * * * * *;", language.say(msg::policy_at_any_time)),
+        ("* 8-17 * * 1-5 *", language.say(msg::policy_on_weekdays_from_08)),
+        ("* 20-23,0-5 * * * *", language.say(msg::policy_at_night_from_20)),
+        ("* * * * 0,6 *", language.say(msg::policy_on_weekends)),
     ]
 }
 
@@ -87,9 +84,9 @@ pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
     let Policy { scope, user, realm, client, time, .. } = policy;
     let is_for_admins = is_admin_scope(scope);
     let mut text = match (is_wildcard(user), is_for_admins) {
-        (true, false) => language.say("all users", "alle Benutzer").to_owned(),
-        (true, true) => language.say("every administrator", "alle Administratoren").to_owned(),
-        (false, _) if user.is_empty() => language.say("no users", "keine Benutzer").to_owned(),
+        (true, false) => language.say(msg::policy_all_users).to_owned(),
+        (true, true) => language.say(msg::policy_every_administrator).to_owned(),
+        (false, _) if user.is_empty() => language.say(msg::policy_no_users).to_owned(),
         (false, _) => policy
             .role
             .as_ref()
@@ -98,19 +95,17 @@ pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
     let show_realm = !is_wildcard(realm) && (!is_for_admins || scope == "admin");
     if show_realm {
         text.push_str(&match is_for_admins {
-            true => say!(language, ", for {realm}", ", für {realm}"),
-            false => say!(language, " in {realm}", " aus {realm}"),
+            true => say!(language, policy_for_realm, realm),
+            false => say!(language, policy_in_realm, realm),
         });
     }
     if !is_wildcard(client) && scope != "admin" {
-        text.push_str(&say!(language, ", from {client}", ", von {client}"));
+        text.push_str(&say!(language, policy_from_client, client));
     }
     if !is_wildcard(time) {
         let preset = time_window_presets(language).into_iter().find(|(stored, _)| stored == time);
         text.push_str(", ");
-        text.push_str(
-            preset.map_or(language.say("at certain times", "zu bestimmten Zeiten"), |(_, name)| name),
-        );
+        text.push_str(preset.map_or(language.say(msg::policy_at_certain_times), |(_, name)| name));
     }
     text
 }
@@ -145,8 +140,8 @@ mod tests {
             ),
             (policy("audit", "", "*", "*", any_time), "no users", "keine Benutzer"),
         ] {
-            assert_eq!(summarize(Language::English, &policy), english);
-            assert_eq!(summarize(Language::German, &policy), german);
+            assert_eq!(summarize(Language::En, &policy), english);
+            assert_eq!(summarize(Language::De, &policy), german);
         }
     }
 }

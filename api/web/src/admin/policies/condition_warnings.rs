@@ -1,15 +1,15 @@
 //! Renders warnings about a policy's conditions.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_core::decide::system::doctor::Finding;
+use tessera_texts::Language;
 
 use crate::components::{Note, Tone};
 
 pub(super) fn condition_warnings(language: Language, findings: &[Finding]) -> Html {
     let note = |finding: &Finding| {
         let fix = language.localize(&finding.fix).replace('`', "");
-        Note { tone: Tone::Warn, title: language.localize(&finding.message), text: &fix, buttons: None }
+        Note { tone: Tone::Warn, title: &language.localize(&finding.message), text: &fix, buttons: None }
             .inline()
     };
     html! { @for finding in findings { (note(finding)) } }

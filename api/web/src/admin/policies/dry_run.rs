@@ -1,8 +1,6 @@
 //! Renders the effect of an unsaved policy, and why each candidate policy does or does not apply.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::login_outcome::describe;
 use tessera_core::decide::directory::user::UserResolution;
 use tessera_core::decide::login::dry_run::Outcome;
@@ -12,6 +10,7 @@ use tessera_core::decide::system::policy::{
 use tessera_core::policy::PolicyFields;
 use tessera_core::policy::form::value;
 use tessera_core::policy::query::{Applicability, Column};
+use tessera_texts::{Label, Language, msg, say};
 
 use super::action_labels::{action_sentence, grant_phrase};
 use super::condition_labels::is_wildcard;
@@ -35,8 +34,7 @@ impl DryRun<'_> {
                     ul.faults { @for error in errors { li.problem { (error_prefix(language, error.field.as_ref())) (error.reason) } } }
                 }
             } @else if self.user.trim().is_empty() {
-                p.soft { (language.say("Enter a user to see the effective policies.",
-                    "Geben Sie einen Benutzer ein, um die wirksamen Richtlinien zu sehen.")) }
+                p.soft { (language.say(msg::policy_enter_user_see_effective)) }
             } @else {
                 (self.user_note(language))
                 @for (index, effect) in self.result.effects.iter().enumerate() { (self.render_effect(language, policy, index, effect)) }
@@ -52,21 +50,9 @@ impl DryRun<'_> {
     fn user_note(&self, language: Language) -> Html {
         let user = self.user;
         let text = match self.result.user {
-            UserResolution::Unknown(_) => say!(
-                language,
-                "{user} was not found in any resolver. The result is based on the name alone.",
-                "{user} wurde in keinem Resolver gefunden. Das Ergebnis beruht nur auf dem Namen."
-            ),
-            UserResolution::Unavailable(..) => say!(
-                language,
-                "{user} could not be looked up: a resolver is unavailable. The result is based on the name alone.",
-                "{user} konnte nicht gesucht werden: Ein Resolver ist nicht verfügbar. Das Ergebnis beruht nur auf dem Namen."
-            ),
-            UserResolution::Ambiguous(_) => say!(
-                language,
-                "Several users have the username {user}.",
-                "Mehrere Benutzer haben den Benutzernamen {user}."
-            ),
+            UserResolution::Unknown(_) => say!(language, policy_user_not_found_in, user),
+            UserResolution::Unavailable(..) => say!(language, policy_user_could_not_looked, user),
+            UserResolution::Ambiguous(_) => say!(language, policy_several_users_username_user, user),
             UserResolution::Known(_) | UserResolution::NoUser => return html! {},
         };
         html! { p.soft { (text) } }
@@ -81,21 +67,20 @@ impl DryRun<'_> {
         };
         let place = match (application, self.client.trim()) {
             (Some(name), _) => name.as_str(),
-            (None, "") if self.result.logins.len() > 1 => language.say("LinOTP’s rules", "Regeln von LinOTP"),
+            (None, "") if self.result.logins.len() > 1 => language.say(msg::policy_linotps_rules),
             (None, client) => client,
         };
         let (old, new) = (describe(before, language), describe(after, language));
         html! {
             li {
-                div { (style.badge(&language.say("Login", "Anmeldung"))) }
+                div { (style.badge(&language.say(msg::common_login))) }
                 b { (place) }
                 span.soft {
                     (new) ". "
-                    @if old != new { (language.say("Currently: ", "Bisher: ")) (old) ". " }
-                    @else if before != after { (language.say("The accepted methods change. ", "Die erlaubten Methoden ändern sich. ")) }
+                    @if old != new { (language.say(msg::policy_currently)) (old) ". " }
+                    @else if before != after { (language.say(msg::policy_accepted_methods_change)) }
                     @if application.is_none() && self.client.trim().is_empty() && !is_wildcard(&self.result.policy.fields.client) {
-                        (language.say("Other addresses may differ: enter one to test it.",
-                            "Andere Adressen können abweichen: Geben Sie eine zum Testen ein."))
+                        (language.say(msg::policy_other_addresses_may_differ))
                     }
                 }
             }
@@ -119,13 +104,9 @@ impl DryRun<'_> {
                 (Some(right), _) => format!("{user} {right}"),
                 (None, Some(value)) => {
                     let label = action_sentence(language, &policy.scope, action, value);
-                    say!(language, "For {user}: {label}", "Für {user}: {label}")
+                    say!(language, policy_for_user_label, user, label)
                 }
-                (None, None) => say!(
-                    language,
-                    "No policy sets {action} for {user}",
-                    "Keine Richtlinie legt {action} für {user} fest"
-                ),
+                (None, None) => say!(language, policy_no_policy_sets_action, action, user),
             }
         };
         let reasons =
@@ -135,12 +116,12 @@ impl DryRun<'_> {
                 @if after.as_deref().is_some_and(|value| value != "false") { (Icon::Check) } @else { (Icon::Cross) }
                 span {
                     b { (say(after)) "." } " "
-                    @if before != after { (language.say("Currently: ", "Bisher: ")) (say(before)) "." }
-                    @else if self.result.logins.iter().all(is_unchanged) { (language.say("No change.", "Keine Änderung.")) }
+                    @if before != after { (language.say(msg::policy_currently)) (say(before)) "." }
+                    @else if self.result.logins.iter().all(is_unchanged) { (language.say(msg::policy_no_change)) }
                 }
             }
             @if index == 0 { (reasons) } @else {
-                details id={ "why-" (index) } { summary { (language.say("Why", "Warum")) } (reasons) }
+                details id={ "why-" (index) } { summary { (language.say(msg::policy_why)) } (reasons) }
             }
         }
     }
@@ -148,16 +129,16 @@ impl DryRun<'_> {
     fn reason(&self, language: Language, explanation: &PolicyExplanation, draft: &Policy) -> Html {
         let (policy, verdict) = (&explanation.policy, &explanation.applicability);
         let (style, state) = match verdict {
-            Applicability::Applies => (StatusStyle::Healthy, language.say("Applies", "Gilt")),
-            Applicability::Unparsable(_) => (StatusStyle::Error, language.say("Invalid", "Ungültig")),
+            Applicability::Applies => (StatusStyle::Healthy, language.say(msg::policy_applies)),
+            Applicability::Unparsable(_) => (StatusStyle::Error, language.say(msg::policy_invalid)),
             Applicability::Overridden(_)
             | Applicability::Mismatch(_)
             | Applicability::NeverMatches(_)
-            | Applicability::Inactive => (StatusStyle::Off, language.say("Skipped", "Gilt nicht")),
+            | Applicability::Inactive => (StatusStyle::Off, language.say(msg::policy_skipped)),
         };
         let mut reason = self.explain(language, &policy.fields, verdict);
         if policy.name.as_str() == draft.name {
-            let draft_label = language.say("this policy", "diese Richtlinie");
+            let draft_label = language.say(msg::policy_policy);
             reason =
                 if reason.is_empty() { draft_label.to_owned() } else { format!("{draft_label}: {reason}") };
         }
@@ -171,22 +152,22 @@ impl DryRun<'_> {
         let (user_name, from) = (self.user, self.client);
         match verdict {
             Applicability::Applies => String::new(),
-            Applicability::Inactive => language.say("it is disabled", "sie ist deaktiviert").to_owned(),
+            Applicability::Inactive => language.say(msg::policy_disabled).to_owned(),
             Applicability::Unparsable(problem) | Applicability::NeverMatches(problem) => problem.clone(),
-            Applicability::Mismatch(Column::Action | Column::Priority) => language
-                .say("it neither allows nor prohibits this", "sie erlaubt und verbietet dies nicht")
-                .to_owned(),
+            Applicability::Mismatch(Column::Action | Column::Priority) => {
+                language.say(msg::policy_neither_allows_nor_prohibits).to_owned()
+            }
             Applicability::Mismatch(Column::User) => {
-                say!(language, "{user_name} does not match: {user}", "{user_name} gehört nicht zu: {user}")
+                say!(language, policy_user_name_does_not, user_name, user)
             }
             Applicability::Mismatch(Column::Realm) => {
-                say!(language, "it only applies to realm {realm}", "sie gilt nur für den Realm {realm}")
+                say!(language, policy_only_applies_realm_realm, realm)
             }
             Applicability::Mismatch(Column::Client) => {
-                say!(language, "{from} is not in {client}", "{from} liegt nicht in {client}")
+                say!(language, policy_from_not_in_client, from, client)
             }
             Applicability::Mismatch(Column::Time) => {
-                say!(language, "outside the time window: {time}", "außerhalb des Zeitfensters: {time}")
+                say!(language, policy_outside_time_window_time, time)
             }
             Applicability::Overridden(column) => precedence_reason(language, *column).to_owned(),
         }
@@ -199,85 +180,52 @@ fn is_unchanged(login: &LoginEffect) -> bool {
 
 const fn precedence_reason(language: Language, column: Column) -> &'static str {
     match column {
-        Column::User => language.say(
-            "a policy that names the user takes precedence",
-            "eine Richtlinie für diesen Benutzer hat Vorrang",
-        ),
-        Column::Realm => language.say(
-            "a policy that names the realm takes precedence",
-            "eine Richtlinie für diesen Realm hat Vorrang",
-        ),
-        Column::Client => language.say(
-            "a policy that names the client takes precedence",
-            "eine Richtlinie für diesen Client hat Vorrang",
-        ),
-        Column::Action => language.say("a prohibition takes precedence", "ein Verbot hat Vorrang"),
-        Column::Time | Column::Priority => {
-            language.say("another policy takes precedence", "eine andere Richtlinie hat Vorrang")
-        }
+        Column::User => language.say(msg::policy_policy_names_user_takes),
+        Column::Realm => language.say(msg::policy_policy_names_realm_takes),
+        Column::Client => language.say(msg::policy_policy_names_client_takes),
+        Column::Action => language.say(msg::policy_prohibition_takes_precedence),
+        Column::Time | Column::Priority => language.say(msg::policy_another_policy_takes_precedence),
     }
 }
 
 /// Returns the field label that prefixes an error. Action errors already name the action.
 fn error_prefix(language: Language, field: Option<&PolicyField>) -> &'static str {
     match field {
-        Some(PolicyField::Name) => language.say("Name: ", "Name: "),
+        Some(PolicyField::Name) => language.say(msg::policy_name),
         Some(PolicyField::Active) => "active: ",
         Some(PolicyField::Scope) => "scope: ",
         Some(PolicyField::Actions) => "action: ",
         Some(PolicyField::Action(_)) => "",
-        Some(PolicyField::Realm) => language.say("Realm: ", "Realm: "),
-        Some(PolicyField::User) => language.say("Users: ", "Benutzer: "),
-        Some(PolicyField::Client) => language.say("Addresses: ", "Adressen: "),
-        Some(PolicyField::Time) => language.say("Time: ", "Zeit: "),
-        None => language.say("Client IP: ", "Client-IP: "),
+        Some(PolicyField::Realm) => language.say(msg::policy_realm),
+        Some(PolicyField::User) => language.say(msg::policy_users),
+        Some(PolicyField::Client) => language.say(msg::policy_addresses),
+        Some(PolicyField::Time) => language.say(msg::policy_time),
+        None => language.say(msg::policy_client_ip),
     }
 }
 
 fn impact_note(language: Language, impact: PolicyImpact, policy: &Policy) -> Html {
-    let users = match impact.owner_count {
-        1 => language.say("1 user", "1 Benutzer").to_owned(),
-        many => say!(language, "{0} users", "{0} Benutzer", language.number(many as u64)),
-    };
+    let users = say!(language, common_count_users, count = impact.owner_count);
     let realm_phrase = match is_wildcard(&policy.realm) {
         true => String::new(),
-        false => say!(language, " in {0}", " aus {0}", policy.realm),
+        false => say!(language, policy_in_realm, realm = policy.realm),
     };
     let title = match (impact.applies_to_all, impact.affects_tokenless_users) {
         (true, false) => {
-            say!(
-                language,
-                "Affects {users} with tokens{realm_phrase}",
-                "Betrifft {users} mit Token{realm_phrase}"
-            )
+            say!(language, policy_affects_users_with_tokens, users, realm_phrase)
         }
         (true, true) => {
-            say!(
-                language,
-                "Affects at least {users}{realm_phrase}",
-                "Betrifft mindestens {users}{realm_phrase}"
-            )
+            say!(language, policy_affects_at_least_users, users, realm_phrase)
         }
-        (false, _) => say!(
-            language,
-            "Affects up to {users} with tokens{realm_phrase}",
-            "Betrifft höchstens {users} mit Token{realm_phrase}"
-        ),
+        (false, _) => say!(language, policy_affects_up_users_with, users, realm_phrase),
     };
-    let (english, german) = match (impact.applies_to_all, impact.affects_tokenless_users) {
-        (true, false) => ("", ""),
-        (true, true) => {
-            ("Users without a token are not counted.", "Benutzer ohne Token sind nicht mitgezählt.")
-        }
-        (false, true) => (
-            "The exact number depends on the resolvers. Users without a token are not counted.",
-            "Die genaue Zahl hängt von den Resolvern ab. Benutzer ohne Token sind nicht mitgezählt.",
-        ),
-        (false, false) => {
-            ("The exact number depends on the resolvers.", "Die genaue Zahl hängt von den Resolvern ab.")
-        }
+    let text = match (impact.applies_to_all, impact.affects_tokenless_users) {
+        (true, false) => Label::EMPTY,
+        (true, true) => msg::policy_users_without_token_not,
+        (false, true) => msg::policy_exact_number_depends_on,
+        (false, false) => msg::policy_exact_number_depends_on_resolvers,
     };
-    let text = language.say(english, german);
+    let text = language.say(text);
     html! {
         div.note.(Tone::Info.class()) { (Icon::People) h3 { (title) } @if !text.is_empty() { p { (text) } } }
     }
@@ -287,48 +235,16 @@ fn impact_note(language: Language, impact: PolicyImpact, policy: &Policy) -> Htm
 pub(crate) fn policy_editors_note(language: Language, writers: &PolicyWriters) -> Html {
     let names = writers.names().join(", ");
     let (tone, title) = if writers.is_empty() {
-        (
-            Tone::Error,
-            language.say(
-                "No administrator would be able to change policies",
-                "Niemand könnte mehr Richtlinien ändern",
-            ),
-        )
+        (Tone::Error, language.say(msg::policy_no_administrator_would_able))
     } else if !writers.includes_caller {
-        (
-            Tone::Warn,
-            language.say(
-                "You would no longer be able to change policies",
-                "Sie könnten keine Richtlinien mehr ändern",
-            ),
-        )
+        (Tone::Warn, language.say(msg::policy_would_no_longer_able))
     } else {
-        (
-            Tone::Info,
-            language.say(
-                "You would still be able to change policies",
-                "Sie könnten weiterhin Richtlinien ändern",
-            ),
-        )
+        (Tone::Info, language.say(msg::policy_would_still_able_change))
     };
     let text = match (writers.is_empty(), writers.unrestricted) {
-        (true, _) => language
-            .say(
-                "This cannot be saved. Specify an existing administrator.",
-                "Speichern ist daher nicht möglich. Geben Sie einen vorhandenen Administrator an.",
-            )
-            .to_owned(),
-        (false, true) => language
-            .say(
-                "The same applies to all other administrators.",
-                "Das gilt auch für alle anderen Administratoren.",
-            )
-            .to_owned(),
-        (false, false) => say!(
-            language,
-            "Administrators with write access: {names}.",
-            "Administratoren mit Schreibzugriff: {names}."
-        ),
+        (true, _) => language.say(msg::policy_cannot_saved_specify_existing).to_owned(),
+        (false, true) => language.say(msg::policy_same_applies_all_other).to_owned(),
+        (false, false) => say!(language, policy_administrators_with_write_access, names),
     };
     html! { div.note.(tone.class()) { (tone.icon()) h3 { (title) } p { (text) } } }
 }

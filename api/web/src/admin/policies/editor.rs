@@ -1,14 +1,13 @@
 //! Renders the policy editor: a guided form, a dry run and raw text fields. Editing a raw field overrides the form.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::decide::system::policy::PolicyField;
 use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
+use tessera_texts::{Language, msg, say};
 
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{self, condition_labels, is_wildcard, time_window_presets};
@@ -98,7 +97,7 @@ impl Editor<'_> {
                 (alert(self.problem))
                 @if let Some(found) = self.impact {
                     (impact::confirmation(language, found, &html! { @if found.needs_review() && self.lost_rights.is_empty() {
-                        button.button.stop name="action" value=(self.pending_action) { (language.say("Save anyway", "Trotzdem speichern")) }
+                        button.button.stop name="action" value=(self.pending_action) { (language.say(msg::common_save_anyway)) }
                     } }))
                 }
                 (lost_rights::confirmation(language, self.lost_rights))
@@ -112,7 +111,7 @@ impl Editor<'_> {
                 (self.app_warning(language))
                 (self.dry_run_panel(language))
                 details.raw #as-text open[self.has_raw_field_errors()] {
-                    summary { (language.say("Edit as text", "Als Text bearbeiten")) }
+                    summary { (language.say(msg::common_edit_as_text)) }
                     div #texts { (self.raw_fields(language)) }
                 }
                 (self.buttons(language))
@@ -124,8 +123,7 @@ impl Editor<'_> {
         if nondefault_otp_actions(&self.policy.scope, self.raw_actions).is_empty() {
             return Html::default();
         }
-        let title =
-            language.say("Not every app supports these tokens", "Nicht jede App unterstützt diese Token");
+        let title = language.say(msg::policy_not_every_app_supports);
         Note { tone: Tone::Warn, title, text: authenticator::parameter_warning(language), buttons: None }
             .inline()
     }
@@ -135,8 +133,8 @@ impl Editor<'_> {
         html! {
             header.head {
                 @if self.is_new {
-                    h1 { (language.say("New policy", "Neue Richtlinie")) }
-                    label.soft for="name" { (language.say("Name", "Name")) }
+                    h1 { (language.say(msg::common_new_policy)) }
+                    label.soft for="name" { (language.say(msg::common_name)) }
                     input.input.code.short #name name="name" value=(name) maxlength="255"
                         autocomplete="off" autocapitalize="none" spellcheck="false";
                 } @else {
@@ -171,7 +169,7 @@ impl Editor<'_> {
         let user =
             if condition_labels::defaults_to_all_users(scope) && user == "*" { "" } else { user.as_str() };
         let client = if is_wildcard(client) { "" } else { client.as_str() };
-        let [users, addresses] = [language.say("Users", "Benutzer"), language.say("Addresses", "Adressen")];
+        let [users, addresses] = [language.say(msg::common_users), language.say(msg::common_addresses)];
         html! {
             p.sentence {
                 (labels.user)
@@ -182,10 +180,10 @@ impl Editor<'_> {
             }
             p.soft.small {
                 @if self.policy.role.is_some() {
-                    (language.say("This policy is part of a role. ", "Diese Richtlinie gehört zu einer Rolle. "))
-                    a href="/manage/administrators" { (language.say("Manage roles", "Rollen verwalten")) }
+                    (language.say(msg::policy_policy_part_role))
+                    a href="/manage/administrators" { (language.say(msg::policy_manage_roles)) }
                 } @else {
-                    (language.say("Enter usernames, or a directory group: ", "Geben Sie Benutzernamen oder eine Gruppe ein: "))
+                    (language.say(msg::policy_enter_usernames_or_directory))
                     span.code { "group:vpn" } ". "
                     (self.groups.suggestions(language, "who-options", true))
                 }
@@ -194,21 +192,21 @@ impl Editor<'_> {
             (self.field_errors(&PolicyField::User, users))
             (self.field_errors(&PolicyField::Realm, "Realm"))
             (self.field_errors(&PolicyField::Client, addresses))
-            (self.field_errors(&PolicyField::Time, language.say("Time", "Zeit")))
+            (self.field_errors(&PolicyField::Time, language.say(msg::common_time)))
             p.soft.small {
-                (language.say("Times in policies use the ", "Für Zeiten in Richtlinien gilt die "))
-                a href="/manage/settings#policy_time_zone" { (language.say("cluster’s time zone", "Zeitzone des Clusters")) } "."
+                (language.say(msg::policy_times_in_policies_use))
+                a href="/manage/settings#policy_time_zone" { (language.say(msg::policy_clusters_time_zone)) } "."
             }
         }
     }
 
     fn realm(&self, language: Language) -> Html {
         let realm = self.policy.realm.as_str();
-        let any = [("*".to_owned(), language.say("any realm", "irgendeinem Realm").to_owned())];
+        let any = [("*".to_owned(), language.say(msg::policy_any_realm).to_owned())];
         let all = self.realms.iter().map(|realm| (realm.clone(), realm.clone()));
         let options: Vec<(String, String)> = any.into_iter().chain(all).collect();
-        let other = language.say("these realms:", "diesen Realms:");
-        let hint = language.say("office, partners", "office, partner");
+        let other = language.say(msg::policy_these_realms);
+        let hint = language.say(msg::policy_office_partners);
         dropdown_or_text_field(["where", "wheres"], &options, (realm, other), ("Realm", hint))
     }
 
@@ -219,14 +217,13 @@ impl Editor<'_> {
             .into_iter()
             .map(|(stored, name)| (stored.to_owned(), name.to_owned()))
             .collect();
-        let other = language.say("at these times:", "zu diesen Zeiten:");
-        let hint =
-            language.say("minute hour day month weekday year", "Minute Stunde Tag Monat Wochentag Jahr");
+        let other = language.say(msg::policy_at_these_times);
+        let hint = language.say(msg::policy_minute_hour_day_month);
         dropdown_or_text_field(
             ["when", "whens"],
             &options,
             (time, other),
-            (language.say("Time", "Zeit"), hint),
+            (language.say(msg::common_time), hint),
         )
     }
 
@@ -245,11 +242,10 @@ impl Editor<'_> {
                 p.sentence {
                     (before) (value_input(language, &id, action, &values, self.added_index == Some(index))) (after) "."
                     button.button.round name="drop" value=(index) data-draft="rule"
-                        aria-label=(say!(language, "Remove {name}", "{name} entfernen")) { (Icon::Cross) }
+                        aria-label=(say!(language, policy_remove_name, name)) { (Icon::Cross) }
                 }
                 @if !action.has_effect {
-                    p.problem { (language.say("This rule has no effect, and does not override other policies.",
-                        "Diese Regel hat keine Wirkung und setzt andere Richtlinien nicht außer Kraft.")) }
+                    p.problem { (language.say(msg::policy_rule_no_effect_and)) }
                 }
                 (self.field_errors(&PolicyField::Action(name.as_str().into()), ""))
                 p.soft.small {
@@ -278,13 +274,13 @@ impl Editor<'_> {
         choices.extend(others);
         html! {
             details.offers #more open[self.actions.is_empty() || !self.action_query.is_empty()] {
-                summary { (Icon::Plus) (language.say("Add another rule", "Weitere Regel hinzufügen")) }
+                summary { (Icon::Plus) (language.say(msg::policy_add_another_rule)) }
                 input.input type="search" name="find" value=(self.action_query) data-draft="offers" autocomplete="off"
-                    aria-label=(language.say("Search rules", "Regeln suchen"))
-                        placeholder=(language.say("Search by name or description", "Nach Name oder Beschreibung suchen"));
+                    aria-label=(language.say(msg::policy_search_rules))
+                        placeholder=(language.say(msg::policy_search_by_name_or));
                 ul #offers {
                     @for action in &choices { (self.action_option(language, action)) }
-                    @if choices.is_empty() { li.soft { (language.say("No matching rules.", "Keine Treffer.")) } }
+                    @if choices.is_empty() { li.soft { (language.say(msg::policy_no_matching_rules)) } }
                 }
             }
         }
@@ -315,12 +311,12 @@ impl Editor<'_> {
             if condition_labels::is_admin_scope(&self.policy.scope) { "eve" } else { "bob@office" };
         html! {
             section.card.try-out aria-labelledby="try" {
-                h2 #try { (language.say("Test before saving", "Vor dem Speichern testen")) }
+                h2 #try { (language.say(msg::policy_test_before_saving)) }
                 div.pair {
-                    (field("try_user", language.say("User", "Benutzer"), "", None,
+                    (field("try_user", language.say(msg::common_user), "", None,
                         &html! { input.input #try_user name="try_user" value=(user) placeholder=(user_label)
                             autocomplete="off" autocapitalize="none" spellcheck="false"; }))
-                    (field("try_client", language.say("Client IP", "Client-IP"), "", None,
+                    (field("try_client", language.say(msg::policy_client_ip_label), "", None,
                         &html! { input.input #try_client name="try_client" value=(client) placeholder="10.4.2.17"
                             autocomplete="off" spellcheck="false"; }))
                 }
@@ -335,7 +331,7 @@ impl Editor<'_> {
     /// Renders the raw fields, with hidden copies of their values so that edits can be detected.
     fn raw_fields(&self, language: Language) -> Html {
         let Policy { scope, user, realm, client, time, active, .. } = self.policy;
-        let say = |english, german| language.say(english, german);
+        let say = |text| language.say(text);
         let scopes: Vec<(&str, &str)> = self.scopes.iter().map(|scope| (*scope, *scope)).collect();
         let active = if *active { "True" } else { "False" };
         let raw_field = |name: &str, help: &str, target: &PolicyField, value: &str| {
@@ -354,19 +350,14 @@ impl Editor<'_> {
             ("active", active),
         ];
         html! {
-            (field("t.scope", "scope", say("The part of the system that the policy applies to.",
-                "Der Bereich, für den die Richtlinie gilt."), None, &dropdown("t.scope", &scopes, scope)))
-            (field("t.action", "action", say("Comma-separated actions, such as otppin=1, autosms.",
-                "Aktionen, durch Kommas getrennt, etwa otppin=1, autosms."),
+            (field("t.scope", "scope", say(msg::policy_part_system_policy_applies), None, &dropdown("t.scope", &scopes, scope)))
+            (field("t.action", "action", say(msg::policy_comma_separated_actions_such),
                 actions.map(|error| error.reason.as_str()),
                 &html! { textarea.input.code name="t.action" id="t.action" rows="2" spellcheck="false" { (self.raw_actions) } }))
-            (raw_field("user", say("Comma-separated usernames. Use * for all, or the prefix ! to exclude.",
-                "Benutzernamen, durch Kommas getrennt. * für alle, ! davor zum Ausschließen."), &PolicyField::User, user))
-            (raw_field("realm", say("Comma-separated realms. Use * for all.", "Realms, durch Kommas getrennt. * für alle."), &PolicyField::Realm, realm))
-            (raw_field("client", say("Comma-separated IP addresses and networks. Add nas:NAME to match a NAS-Identifier.",
-                "IP-Adressen und Netze, durch Kommas getrennt. nas:NAME für einen NAS-Identifier."), &PolicyField::Client, client))
-            (raw_field("time", say("Minute, hour, day, month, weekday, year. Separate time windows with semicolons.",
-                "Minute, Stunde, Tag, Monat, Wochentag, Jahr. Zeitfenster durch Semikolons trennen."), &PolicyField::Time, time))
+            (raw_field("user", say(msg::policy_comma_separated_usernames_use), &PolicyField::User, user))
+            (raw_field("realm", say(msg::policy_comma_separated_realms_use), &PolicyField::Realm, realm))
+            (raw_field("client", say(msg::policy_comma_separated_ip_addresses), &PolicyField::Client, client))
+            (raw_field("time", say(msg::policy_minute_hour_day_month_weekday), &PolicyField::Time, time))
             (field("t.active", "active", "", None, &dropdown("t.active", &[("True", "True"), ("False", "False")], active)))
             @for (name, value) in originals { (hidden_input(&format!("s.{name}"), value)) }
         }
@@ -375,18 +366,17 @@ impl Editor<'_> {
     fn buttons(&self, language: Language) -> Html {
         let Policy { name, active, .. } = self.policy;
         let (switch, text) = match active {
-            true => ("off", language.say("Disable", "Deaktivieren")),
-            false => ("on", language.say("Enable", "Aktivieren")),
+            true => ("off", language.say(msg::common_disable)),
+            false => ("on", language.say(msg::common_enable)),
         };
         html! {
             footer.buttons {
-                button.button.main name="action" value="save" { (language.say("Save", "Speichern")) }
-                button.button name="action" value="impact" { (language.say("Show impact", "Auswirkung zeigen")) }
+                button.button.main name="action" value="save" { (language.say(msg::common_save)) }
+                button.button name="action" value="impact" { (language.say(msg::policy_show_impact)) }
                 @if !self.is_new {
                     button.button name="action" value=(switch) { (text) }
-                    (button("", &format!("{}?copy={}", NEW_POLICY_PATH, url_encode(name)), None, language.say("Duplicate",
-                        "Duplizieren")))
-                    (button("stop", &format!("{}?ask=remove", self.url()), None, language.say("Delete…", "Löschen…")))
+                    (button("", &format!("{}?copy={}", NEW_POLICY_PATH, url_encode(name)), None, language.say(msg::common_duplicate)))
+                    (button("stop", &format!("{}?ask=remove", self.url()), None, language.say(msg::common_delete_dialog)))
                 }
             }
         }
@@ -395,32 +385,25 @@ impl Editor<'_> {
     /// Renders both versions side by side. Saving again overwrites the stored version.
     fn conflict_note(&self, language: Language, conflict: &EditConflict) -> Html {
         let title = match conflict.is_deleted {
-            true => language.say(
-                "This policy was deleted while you were editing it",
-                "Jemand hat diese Richtlinie inzwischen gelöscht",
-            ),
-            false => language.say(
-                "This policy was changed while you were editing it",
-                "Jemand hat diese Richtlinie inzwischen geändert",
-            ),
+            true => language.say(msg::policy_policy_deleted_while_editing),
+            false => language.say(msg::policy_policy_changed_while_editing),
         };
         let theirs = if conflict.is_deleted { view::POLICIES_PATH.to_owned() } else { self.url() };
         html! {
             div.note.warn role="alert" {
                 (Icon::Warning)
                 h2 { (title) }
-                p { (language.say("Nothing was overwritten. Save again to apply your version.",
-                    "Nichts wurde überschrieben. Speichern Sie erneut, um Ihre Fassung zu übernehmen.")) }
+                p { (language.say(msg::policy_nothing_overwritten_save_again)) }
                 @if !conflict.differences.is_empty() {
                     table.versions {
-                        thead { tr { th {} th { (language.say("Current", "Aktuell")) } th { (language.say("Yours", "Ihre")) } } }
+                        thead { tr { th {} th { (language.say(msg::policy_current)) } th { (language.say(msg::policy_yours)) } } }
                         tbody {
                             @for (name, stored, submitted) in &conflict.differences { tr { th.code { (name) } td.code { (stored) }
                                 td.code { (submitted) } } }
                         }
                     }
                 }
-                div.buttons { (button("", &theirs, None, language.say("Discard my changes", "Änderungen verwerfen"))) }
+                div.buttons { (button("", &theirs, None, language.say(msg::policy_discard_my_changes))) }
             }
         }
     }
@@ -460,8 +443,10 @@ fn value_input(
     has_focus: bool,
 ) -> Html {
     let Action { name, value, input: input_kind, .. } = action;
-    let on_off =
-        [("true".to_owned(), language.say("on", "an")), ("false".to_owned(), language.say("off", "aus"))];
+    let on_off = [
+        ("true".to_owned(), language.say(msg::common_on)),
+        ("false".to_owned(), language.say(msg::common_off)),
+    ];
     let raw_options: Vec<(String, &str)> = match input_kind {
         ValueInput::Choice(list) => list.iter().map(|value| ((*value).to_owned(), *value)).collect(),
         ValueInput::Switch => on_off.to_vec(),

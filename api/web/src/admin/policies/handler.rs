@@ -7,7 +7,6 @@ use tessera_api_http::call::Call;
 use tessera_api_http::csrf::has_valid_token;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_api_http::say;
 use tessera_api_ops::impact::{preview, unless_refused};
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::doctor::CheckConditions;
@@ -18,6 +17,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::{Policy, PolicyFields, Scope};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_texts::{msg, say};
 
 use super::draft::Draft;
 use super::dry_run::DryRun;
@@ -49,7 +49,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         false => Html::default(),
     };
     let content = search.index(view::POLICIES_PATH, "").render_main(ctx.language, &picker);
-    Ok(page_with_flash(&call, &ctx, ctx.language.say("Policies", "Richtlinien"), &content, None))
+    Ok(page_with_flash(&call, &ctx, ctx.language.say(msg::common_policies), &content, None))
 }
 
 /// `ANY /manage/policies/new`.
@@ -73,7 +73,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
             return Ok(page_with_flash(
                 &call,
                 &ctx,
-                ctx.language.say("New policy", "Neue Richtlinie"),
+                ctx.language.say(msg::common_new_policy),
                 &content,
                 None,
             ));
@@ -177,10 +177,7 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     let language = call.page_request.language;
     let dry_run = call.run_as_action("system/explainPolicy", draft.dry_run()).await?;
     if !dry_run.problems.is_empty() || !draft.errors.is_empty() {
-        let problem = language.say(
-            "The policy was not saved. Fix the highlighted fields.",
-            "Die Richtlinie wurde nicht gespeichert. Korrigieren Sie die markierten Felder.",
-        );
+        let problem = language.say(msg::policy_policy_not_saved_fix);
         return redisplay_form(
             call,
             draft,
@@ -312,7 +309,7 @@ async fn form(
     };
     let content = search.index(&current_url, open).render_sidebar(ctx.language, &editor.render(ctx.language));
     let title = if draft.is_new {
-        ctx.language.say("New policy", "Neue Richtlinie").to_owned()
+        ctx.language.say(msg::common_new_policy).to_owned()
     } else {
         policy.title(ctx.language)
     };
@@ -339,9 +336,9 @@ fn policy_flash(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(Str
     let (language, name) = (ctx.language, policy.name.as_str());
     let undo = |action| Some(render_undo(language, name, &export([policy]), action, &ctx.csrf));
     match (Flash::read(call)?.action, policy.fields.active) {
-        ("save", _) => Some((say!(language, "{name} saved", "{name} gespeichert"), None)),
-        ("off", false) => Some((say!(language, "{name} disabled", "{name} deaktiviert"), undo("on"))),
-        ("on", true) => Some((say!(language, "{name} enabled", "{name} aktiviert"), undo("off"))),
+        ("save", _) => Some((say!(language, policy_name_saved, name), None)),
+        ("off", false) => Some((say!(language, policy_name_disabled, name), undo("on"))),
+        ("on", true) => Some((say!(language, policy_name_enabled, name), undo("off"))),
         _ => None,
     }
 }
@@ -350,11 +347,8 @@ fn list_page_flash_message(call: &Call, ctx: &AdminContext) -> Option<String> {
     let language = ctx.language;
     let Flash { action, subject: name, count } = Flash::read(call)?;
     match action {
-        "remove" => Some(say!(language, "{name} deleted", "{name} gelöscht")),
-        "import" if count == 1 => {
-            Some(language.say("1 policy imported", "1 Richtlinie importiert").to_owned())
-        }
-        "import" => Some(say!(language, "{count} policies imported", "{count} Richtlinien importiert")),
+        "remove" => Some(say!(language, policy_name_deleted, name)),
+        "import" => Some(say!(language, policy_count_policies_imported, count)),
         _ => None,
     }
 }

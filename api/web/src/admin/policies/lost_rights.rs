@@ -1,10 +1,9 @@
 //! Warns administrators when a policy change would remove some of their own permissions.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::policy::Scope;
+use tessera_texts::{Language, msg, say};
 
 use crate::components::{Icon, hidden_input};
 
@@ -19,24 +18,24 @@ pub(super) fn summary(lost: &LostRights) -> String {
 
 pub(super) fn scope_label(language: Language, scope: Scope) -> &'static str {
     let labels = [
-        (Scope::Admin, "Tokens and users", "Token und Benutzer"),
-        (Scope::Audit, "Audit log", "Audit-Log"),
-        (Scope::Authorization, "Signing in", "Anmeldung"),
-        (Scope::Cluster, "Cluster", "Cluster"),
-        (Scope::Monitoring, "Monitoring", "Monitoring"),
-        (Scope::ReportingAccess, "Reports", "Berichte"),
-        (Scope::System, "Settings and policies", "Einstellungen und Richtlinien"),
-        (Scope::Tools, "User import", "Benutzerimport"),
+        (Scope::Admin, msg::policy_tokens_and_users),
+        (Scope::Audit, msg::common_audit_log),
+        (Scope::Authorization, msg::policy_signing_in),
+        (Scope::Cluster, msg::common_cluster),
+        (Scope::Monitoring, msg::policy_monitoring),
+        (Scope::ReportingAccess, msg::common_reports),
+        (Scope::System, msg::policy_settings_and_policies),
+        (Scope::Tools, msg::policy_user_import),
     ];
     let label = labels.into_iter().find(|(known, ..)| *known == scope);
-    label.map_or(scope.name(), |(_, english, german)| language.say(english, german))
+    label.map_or(scope.name(), |(_, text)| language.say(text))
 }
 
 /// Renders the warning with a button that saves the enclosing form.
 pub(super) fn confirmation(language: Language, lost: &LostRights) -> Html {
     let button = html! {
         (hidden_input(ACCEPTED_FIELD, &summary(lost)))
-        button.button.stop name="action" value="save" { (language.say("Save anyway", "Trotzdem speichern")) }
+        button.button.stop name="action" value="save" { (language.say(msg::common_save_anyway)) }
     };
     render(language, lost, &button)
 }
@@ -51,21 +50,19 @@ fn render(language: Language, lost: &LostRights, button: &Html) -> Html {
         @if !lost.is_empty() {
             div.note.warn role="alert" {
                 (Icon::Warning)
-                h2 { (language.say("You would lose permissions", "Sie würden Berechtigungen verlieren")) }
+                h2 { (language.say(msg::policy_would_lose_permissions)) }
                 @for (scope, actions) in lost {
                     p {
                         b { (scope_label(language, *scope)) ": " }
                         @if *scope == Scope::Authorization {
-                            (language.say("You or every local Owner would be locked out from your address.",
-                                "Sie oder alle lokalen Inhaber wären von Ihrer Adresse aus ausgesperrt."))
+                            (language.say(msg::policy_or_every_local_owner))
                         }
                         @else if actions.len() <= LISTED_ACTIONS_MAX { (actions.join(", ")) }
-                        @else { (say!(language, "{0} permissions", "{0} Berechtigungen", actions.len())) }
+                        @else { (say!(language, policy_count_permissions, count = actions.len())) }
                     }
                 }
-                p { (language.say("Nothing has been changed yet. To limit another administrator and keep your own access, assign a role instead.",
-                    "Noch wurde nichts geändert. Um andere Administratoren einzuschränken und Ihren Zugriff zu behalten, vergeben Sie eine Rolle.")) }
-                div.buttons { (button) a.button href="/manage/administrators" { (language.say("Manage roles", "Rollen verwalten")) } }
+                p { (language.say(msg::policy_nothing_been_changed_yet)) }
+                div.buttons { (button) a.button href="/manage/administrators" { (language.say(msg::policy_manage_roles)) } }
             }
         }
     }

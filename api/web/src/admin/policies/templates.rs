@@ -1,22 +1,22 @@
 //! Templates for new policies. Each one opens a prefilled editor.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::definitions;
+use tessera_texts::{Label, Language, msg};
 
 use super::NEW_POLICY_PATH;
 use super::action_labels::action_sentence;
 use super::model::Policy;
 use crate::components::form::url_encode;
 
-/// Scope, actions, and optionally a policy name with the English and German title. Without those, the actions provide
+/// Scope, actions, and optionally a policy name with a title. Without those, the actions provide
 /// the name and title.
-type Template = (&'static str, &'static str, Option<[&'static str; 3]>);
+type Template = (&'static str, &'static str, Option<(&'static str, Label)>);
 
-const TOPICS: [([&str; 2], &[Template]); 4] = [
+const TOPICS: [(Label, &[Template]); 4] = [
     (
-        ["Login credentials", "Anmeldedaten"],
+        msg::policy_login_credentials,
         &[
             ("authentication", "otppin=1", None),
             ("authentication", "otppin=0", None),
@@ -25,98 +25,54 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
             (
                 "authentication",
                 "challenge_response=*",
-                Some([
-                    "two_step_login",
-                    "First the PIN, then the code in a second step",
-                    "Erst die PIN, dann der Code in einem zweiten Schritt",
-                ]),
+                Some(("two_step_login", msg::policy_first_pin_then_code)),
             ),
         ],
     ),
     (
-        ["Access control", "Zugriff"],
+        msg::policy_access_control,
         &[
-            (
-                "authorization",
-                "authorize",
-                Some([
-                    "allowed_users",
-                    "Only certain users may log in",
-                    "Nur bestimmte Benutzer dürfen sich anmelden",
-                ]),
-            ),
+            ("authorization", "authorize", Some(("allowed_users", msg::policy_only_certain_users_may))),
             ("authentication", "passthru", None),
             (
                 "authentication",
                 "lock_ends=15m",
-                Some([
-                    "automatic_unlock",
-                    "Unlock tokens automatically after a delay",
-                    "Token nach einer Wartezeit automatisch entsperren",
-                ]),
+                Some(("automatic_unlock", msg::policy_unlock_tokens_automatically_after)),
             ),
         ],
     ),
     (
-        ["Tokens and PINs", "Token und PINs"],
+        msg::policy_tokens_and_pins,
         &[
-            (
-                "enrollment",
-                "maxtoken=3",
-                Some(["token_limit", "Limit tokens per user", "Token pro Benutzer begrenzen"]),
-            ),
+            ("enrollment", "maxtoken=3", Some(("token_limit", msg::policy_limit_tokens_per_user))),
             (
                 "selfservice",
                 "otp_pin_minlength=6, otp_pin_contents=n",
-                Some(["pin_requirements", "Set PIN requirements", "PIN-Regeln festlegen"]),
+                Some(("pin_requirements", msg::policy_set_pin_requirements)),
             ),
             (
                 "enrollment",
                 "tokenlabel=<u>@<r>, tokenissuer=Tessera",
-                Some(["token_label", "Set the token label in the app", "Token-Namen in der App festlegen"]),
+                Some(("token_label", msg::policy_set_token_label_in)),
             ),
             (
                 "enrollment",
                 "autoassignment",
-                Some([
-                    "automatic_assignment",
-                    "Assign tokens automatically on first use",
-                    "Token bei der ersten Nutzung automatisch zuweisen",
-                ]),
+                Some(("automatic_assignment", msg::policy_assign_tokens_automatically_on)),
             ),
         ],
     ),
     (
-        ["Administrators", "Administratoren"],
+        msg::common_administrators,
         &[
-            (
-                "admin",
-                "*",
-                Some(["token_access", "Grant full access to tokens", "Vollzugriff auf Token gewähren"]),
-            ),
-            (
-                "system",
-                "read, write",
-                Some([
-                    "settings_access",
-                    "Grant write access to settings and policies",
-                    "Ändern von Einstellungen und Richtlinien erlauben",
-                ]),
-            ),
-            (
-                "audit",
-                "view",
-                Some([
-                    "audit_log_access",
-                    "Grant access to the audit log",
-                    "Zugriff auf das Audit-Log gewähren",
-                ]),
-            ),
+            ("admin", "*", Some(("token_access", msg::policy_grant_full_access_tokens))),
+            ("system", "read, write", Some(("settings_access", msg::policy_grant_write_access_settings))),
+            ("audit", "view", Some(("audit_log_access", msg::policy_grant_access_audit_log))),
         ],
     ),
 ];
 
-fn templates_in(scope: &str) -> impl Iterator<Item = (&'static str, [&'static str; 3])> {
+fn templates_in(scope: &str) -> impl Iterator<Item = (&'static str, (&'static str, Label))> {
     let all = TOPICS.into_iter().flat_map(|(_, templates)| templates);
     all.filter(move |template| template.0 == scope)
         .filter_map(|(_, actions, names)| Some((*actions, (*names)?)))
@@ -124,25 +80,25 @@ fn templates_in(scope: &str) -> impl Iterator<Item = (&'static str, [&'static st
 
 /// Returns the text from which the name of a new policy is derived.
 pub(super) fn policy_name<'a>(scope: &str, actions: &'a str) -> &'a str {
-    templates_in(scope).find(|(known, _)| *known == actions).map_or(actions, |(_, [name, ..])| name)
+    templates_in(scope).find(|(known, _)| *known == actions).map_or(actions, |(_, (name, _))| name)
 }
 
 /// Returns the title of the template whose name and actions a policy still has.
 pub(super) fn title(language: Language, policy: &Policy) -> Option<&'static str> {
     let enabled = || policy.actions.iter().filter(|(_, value)| value != "false").map(|(key, _)| key.as_str());
-    let (_, [_, english, german]) = templates_in(&policy.scope).find(|(actions, [name, ..])| {
+    let (_, (_, text)) = templates_in(&policy.scope).find(|(actions, (name, _))| {
         policy.name.starts_with(name)
             && actions.split(", ").filter_map(|item| item.split('=').next()).eq(enabled())
     })?;
-    Some(language.say(english, german))
+    Some(language.say(text))
 }
 
 pub(crate) fn template_picker(language: Language, is_page: bool) -> Html {
     let scopes = Scope::ALL.map(|scope| (scope.name(), definitions(scope).count()));
-    let title = language.say("Choose a template", "Vorlage wählen");
-    let say = |[english, german]: [&'static str; 2]| language.say(english, german);
+    let title = language.say(msg::policy_choose_template);
+    let say = |text| language.say(text);
     let label = |(scope, action, label): &Template| match label {
-        Some([_, english, german]) => say([english, german]).to_owned(),
+        Some((_, text)) => say(*text).to_owned(),
         None => {
             let (name, value) = action.split_once('=').unwrap_or((action, "true"));
             action_sentence(language, scope, name, value)
@@ -152,9 +108,9 @@ pub(crate) fn template_picker(language: Language, is_page: bool) -> Html {
         div.rule.start {
             @if is_page { h1 { (title) } } @else { h2 { (title) } }
             ul.card.lines {
-                li { a href="/manage/applications" { (say(["Choose who may log in to a VPN or another application", "Festlegen, wer VPN oder andere Anwendungen nutzen darf"])) } }
-                li { a href="/manage/administrators?ask=add" { (say(["Add a help desk or another administrator", "Helpdesk oder weiteren Administrator anlegen"])) } }
-                li { a href="/manage/self-service" { (say(["Let users set up their own tokens", "Benutzer richten ihre Token selbst ein"])) } }
+                li { a href="/manage/applications" { (say(msg::policy_choose_who_may_log)) } }
+                li { a href="/manage/administrators?ask=add" { (say(msg::policy_add_help_desk_or)) } }
+                li { a href="/manage/self-service" { (say(msg::policy_let_users_set_up)) } }
             }
             div.halves {
                 @for (topic, templates) in TOPICS {
@@ -170,7 +126,7 @@ pub(crate) fn template_picker(language: Language, is_page: bool) -> Html {
                 }
             }
             section {
-                h3 { (language.say("Or start from a scope", "Oder mit einem Bereich beginnen")) }
+                h3 { (language.say(msg::policy_or_start_from_scope)) }
                 p.scopes {
                     @for (name, action_count) in scopes.iter().filter(|(_, count)| *count > 0) {
                         a href={ (NEW_POLICY_PATH) "?scope=" (name) } { span.code { (name) } " " span.soft { (action_count) } }

@@ -1,11 +1,10 @@
 //! Renders the policy list and the read-only view of a policy.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::policy::Scope;
+use tessera_texts::{Language, msg, say};
 
 use super::action_labels::{self, action_sentence};
 use super::condition_labels;
@@ -61,13 +60,13 @@ impl Topic {
 
     const fn name(self, language: Language) -> &'static str {
         match self {
-            Self::Login => language.say("Authentication", "Anmeldung"),
-            Self::Tokens => language.say("Tokens", "Token"),
-            Self::Administrators => language.say("Administrators", "Administratoren"),
-            Self::Selfservice => language.say("Self-service", "Self-Service"),
-            Self::Others => language.say("Other", "Andere"),
-            Self::Roles => language.say("Roles", "Rollen"),
-            Self::Off => language.say("Disabled", "Deaktiviert"),
+            Self::Login => language.say(msg::common_authentication),
+            Self::Tokens => language.say(msg::common_tokens),
+            Self::Administrators => language.say(msg::common_administrators),
+            Self::Selfservice => language.say(msg::common_self_service),
+            Self::Others => language.say(msg::policy_other),
+            Self::Roles => language.say(msg::common_roles),
+            Self::Off => language.say(msg::common_disabled),
         }
     }
 }
@@ -103,9 +102,9 @@ impl Policy {
                 1 => action_labels::capitalize(&rights.join(", ")),
                 _ => say!(
                     language,
-                    "{0} and {remaining} more",
-                    "{0} und {remaining} weitere",
-                    action_labels::capitalize(&visible)
+                    policy_visible_and_remaining_more,
+                    visible = action_labels::capitalize(&visible),
+                    remaining
                 ),
             };
         }
@@ -116,7 +115,7 @@ impl Policy {
                 format!("{first}. {}", action_sentence(language, &self.scope, action, value))
             }
             _ => {
-                say!(language, "{first}, and {0} more rules", "{first}, und {0} weitere Regeln", others.len())
+                say!(language, policy_first_and_count_more, first, count = others.len())
             }
         }
     }
@@ -167,21 +166,21 @@ impl Policies<'_> {
     }
 
     fn index(&self, language: Language, has_title: bool) -> Html {
-        let title = language.say("Policies", "Richtlinien");
+        let title = language.say(msg::common_policies);
         html! {
             nav.index aria-label=(title) {
                 div.head {
                     @if has_title { h2 { a href=(POLICIES_PATH) { (title) } } } @else { h1 { (title) } }
                     @if self.may_write {
-                        a.button.round href=(NEW_POLICY_PATH) aria-label=(language.say("New policy", "Neue Richtlinie")) { (Icon::Plus) }
+                        a.button.round href=(NEW_POLICY_PATH) aria-label=(language.say(msg::common_new_policy)) { (Icon::Plus) }
                     }
                 }
-                (search(language, self.current_url, (self.query, !has_title), language.say("Name, action, user or realm", "Name, Aktion, Benutzer oder Realm")))
-                @if !has_title { h2.hidden { (language.say("By topic", "Nach Thema")) } }
+                (search(language, self.current_url, (self.query, !has_title), language.say(msg::policy_name_action_user_or)))
+                @if !has_title { h2.hidden { (language.say(msg::policy_by_topic)) } }
                 div.groups #found { (self.groups(language)) }
                 footer.soft.small {
-                    @if self.may_write { a href=(IMPORT_PATH) { (language.say("Import…", "Importieren…")) } }
-                    @if !self.list.is_empty() { a href=(EXPORT_URL) download { (language.say("Export all", "Alle exportieren")) } }
+                    @if self.may_write { a href=(IMPORT_PATH) { (language.say(msg::policy_import)) } }
+                    @if !self.list.is_empty() { a href=(EXPORT_URL) download { (language.say(msg::policy_export_all)) } }
                 }
             }
         }
@@ -199,12 +198,11 @@ impl Policies<'_> {
                 h3 { (topic.name(language)) }
                 ul { @for policy in group { li { (self.row(language, policy)) } } }
             }
-            @if hidden > 0 { p.soft { (say!(language, "{hidden} more. Use the search to find them.",
-                "{hidden} weitere. Nutzen Sie die Suche.")) } }
+            @if hidden > 0 { p.soft { (say!(language, policy_hidden_more_use_search, hidden)) } }
             @if visible.is_empty() {
                 p.soft {
-                    @if self.query.is_empty() { (language.say("No policies yet.", "Noch keine Richtlinien.")) }
-                    @else { (language.say("No matching policies.", "Keine Treffer.")) }
+                    @if self.query.is_empty() { (language.say(msg::policy_no_policies_yet)) }
+                    @else { (language.say(msg::policy_no_matching_policies)) }
                 }
             }
         }
@@ -256,20 +254,14 @@ pub(crate) fn confirm_removal(
     let buttons = html! {
         (Form { action: &address, csrf }.wrap("", &html! {
             (hidden_input("seen", version))
-            button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
+            button.button.stop name="action" value="remove" { (language.say(msg::common_delete)) }
         }))
         (cancel_button(language, &address))
     };
     let note = Note {
         tone: Tone::Error,
-        title: &say!(language, "Delete {0}?", "{0} löschen?", policy.name),
-        text: &say!(
-            language,
-            "“{0}” will no longer apply ({conditions}). This cannot be undone. To keep the policy, disable it instead.",
-            "„{0}“ gilt dann nicht mehr ({conditions}). Das lässt sich nicht rückgängig machen. Sie können die Richtlinie \
-             stattdessen deaktivieren.",
-            policy.title(language)
-        ),
+        title: &say!(language, common_delete_name, name = policy.name),
+        text: &say!(language, policy_title_will_no_longer, title = policy.title(language), conditions),
         buttons: Some(buttons),
     };
     let impact = impact.map(|impact| impact::render(language, impact)).unwrap_or_default();
@@ -282,15 +274,15 @@ pub(crate) fn render_undo(language: Language, name: &str, version: &str, action:
     let address = url(name);
     let button = html! {
         (hidden_input("seen", version))
-        button.button.bare name="action" value=(action) { (language.say("Undo", "Rückgängig")) }
+        button.button.bare name="action" value=(action) { (language.say(msg::common_undo_label)) }
     };
     Form { action: &address, csrf }.wrap("", &button)
 }
 
 pub(crate) fn status_badge(language: Language, active: bool) -> Html {
     let (style, text) = match active {
-        true => (StatusStyle::Healthy, language.say("Enabled", "Aktiviert")),
-        false => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
+        true => (StatusStyle::Healthy, language.say(msg::common_enabled)),
+        false => (StatusStyle::Off, language.say(msg::common_disabled)),
     };
     style.badge(&text)
 }

@@ -1,8 +1,7 @@
 //! Renders the blocked sources.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Language, msg, say};
 
 use crate::components::{Form, Icon, Timestamp, button, hidden_input};
 use crate::layout::Section;
@@ -28,17 +27,14 @@ impl ProtectionPage<'_> {
             div.work.person.settings {
                 div.head {
                     h1 { (Section::Protection.name(language)) }
-                    (button("", "/manage/settings#protection", None, language.say("Protection settings", "Schutzeinstellungen")))
+                    (button("", "/manage/settings#protection", None, language.say(msg::protection_protection_settings)))
                 }
-                p.soft { (language.say(
-                    "An address whose logins fail for many users is blocked for a while. Users who have logged in from its network before are not affected.",
-                    "Eine Adresse, deren Anmeldungen für viele Benutzer fehlschlagen, wird vorübergehend blockiert. Wer sich schon aus ihrem Netz angemeldet hat, ist nicht betroffen.",
-                )) }
+                p.soft { (language.say(msg::protection_address_whose_logins_fail)) }
                 @if self.total > self.rows.len() || !self.query.is_empty() { (self.search(language)) }
                 @if self.rows.is_empty() {
-                    div.empty { h2 { (language.say("No blocked addresses", "Keine blockierten Adressen")) } }
+                    div.empty { h2 { (language.say(msg::protection_no_blocked_addresses)) } }
                 } @else {
-                    h2 { (language.say("Blocked addresses", "Blockierte Adressen")) }
+                    h2 { (language.say(msg::protection_blocked_addresses)) }
                     ul.card.items.lines { @for row in &self.rows { (self.row(language, row)) } }
                 }
             }
@@ -51,11 +47,11 @@ impl ProtectionPage<'_> {
             form.filters role="search" {
                 div.search {
                     (Icon::Search)
-                    input.input type="search" name="q" value=(self.query) aria-label=(language.say("Search", "Suchen"))
-                        placeholder=(language.say("Address", "Adresse"));
+                    input.input type="search" name="q" value=(self.query) aria-label=(language.say(msg::common_search))
+                        placeholder=(language.say(msg::protection_address));
                 }
             }
-            p.soft.small { (say!(language, "{shown} of {total}", "{shown} von {total}")) }
+            p.soft.small { (say!(language, protection_shown_total, shown, total)) }
         }
     }
 
@@ -63,7 +59,7 @@ impl ProtectionPage<'_> {
         let users = row.users;
         let unblock = html! {
             (hidden_input("source", row.source))
-            button.button name="action" value="unblock" { (language.say("Unblock", "Freigeben")) }
+            button.button name="action" value="unblock" { (language.say(msg::common_unblock)) }
         };
         html! {
             li {
@@ -71,7 +67,7 @@ impl ProtectionPage<'_> {
                 div {
                     h3 { (row.source) }
                     p.soft {
-                        (say!(language, "Logins failed for {users} users. Blocked until ", "Fehlversuche für {users} Benutzer. Blockiert bis "))
+                        (say!(language, protection_logins_failed_for_users, users))
                         (row.until.render_inline(language)) "."
                     }
                 }

@@ -2,19 +2,19 @@
 //!
 //! Settings keep their LinOTP names, which scripts and manuals rely on.
 
-use tessera_api_http::language::Language;
 use tessera_core::configuration::fields::{Field, FieldType, Role, provider};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
+use tessera_texts::{Language, msg};
 
 use crate::components::Icon;
 
 pub(crate) const fn channel_label(channel: Channel, language: Language) -> &'static str {
     match channel {
         Channel::Sms => "SMS",
-        Channel::Email => language.say("Email", "E-Mail"),
-        Channel::Voice => language.say("Voice calls", "Anrufe"),
-        Channel::Push => language.say("Push", "Push"),
+        Channel::Email => language.say(msg::common_email),
+        Channel::Voice => language.say(msg::provider_voice_calls),
+        Channel::Push => language.say(msg::provider_push),
     }
 }
 
@@ -28,35 +28,20 @@ pub(crate) const fn icon(channel: Channel) -> Icon {
 
 pub(crate) const fn purpose(channel: Channel, language: Language) -> &'static str {
     match channel {
-            Channel::Sms => language.say(
-                "Add an SMS gateway to send codes to any mobile phone, with no app required.",
-                "Mit einem SMS-Gateway erhalten Benutzer ihre Codes ohne App auf jedes Handy.",
-            ),
-            Channel::Email => language.say(
-                "Add a mail server to send codes by email, for example until a lost phone is replaced.",
-                "Mit einem Mailserver senden Sie Codes per E-Mail, etwa bis ein verlorenes Handy ersetzt ist.",
-            ),
-            Channel::Voice => language.say(
-                "Add a voice service to deliver codes by phone call, including to landlines.",
-                "Mit einem Sprachdienst wird der Code per Anruf angesagt, auch im Festnetz.",
-            ),
-            Channel::Push => language.say(
-                "The LinOTP app requires its vendor’s push service. privacyIDEA Authenticator does not need one.",
-                "Die LinOTP-App benötigt den Push-Dienst ihres Herstellers. Der privacyIDEA Authenticator braucht \
-                 keinen.",
-            ),
-        }
+        Channel::Sms => language.say(msg::provider_add_sms_gateway_send),
+        Channel::Email => language.say(msg::provider_add_mail_server_send),
+        Channel::Voice => language.say(msg::provider_add_voice_service_deliver),
+        Channel::Push => language.say(msg::provider_linotp_app_requires_vendors),
+    }
 }
 
 /// Returns the label and placeholder of the test recipient field.
 pub(crate) const fn recipient(channel: Channel, language: Language) -> (&'static str, &'static str) {
     match channel {
-        Channel::Sms => (language.say("Send a test message to", "Testnachricht senden an"), "+49 170 111"),
-        Channel::Email => {
-            (language.say("Send a test message to", "Testnachricht senden an"), "you@example.com")
-        }
-        Channel::Voice => (language.say("Make a test call to", "Testanruf an"), "+49 30 111"),
-        Channel::Push => (language.say("Send a test request to", "Testanfrage senden an"), "DEADBEEF"),
+        Channel::Sms => (language.say(msg::provider_send_test_message), "+49 170 111"),
+        Channel::Email => (language.say(msg::provider_send_test_message), "you@example.com"),
+        Channel::Voice => (language.say(msg::provider_make_test_call), "+49 30 111"),
+        Channel::Push => (language.say(msg::provider_send_test_request), "DEADBEEF"),
     }
 }
 
@@ -98,19 +83,17 @@ pub(crate) const fn class_name(kind: ProviderClass) -> &'static str {
 
 pub(crate) const fn class_label(kind: ProviderClass, language: Language) -> &'static str {
     match kind {
-        ProviderClass::HttpSms => language.say("HTTP gateway", "HTTP-Gateway"),
-        ProviderClass::RestSms => language.say("REST gateway (JSON)", "REST-Gateway (JSON)"),
+        ProviderClass::HttpSms => language.say(msg::provider_http_gateway),
+        ProviderClass::RestSms => language.say(msg::provider_rest_gateway_json),
         ProviderClass::TwilioSms => "Twilio",
         ProviderClass::VonageSms => "Vonage",
-        ProviderClass::SmtpSms => language.say("Email-to-SMS gateway", "E-Mail-zu-SMS-Gateway"),
-        ProviderClass::SmppSms => language.say("Mobile operator (SMPP)", "Mobilfunkbetreiber (SMPP)"),
-        ProviderClass::DeviceSms => language.say("GSM modem", "GSM-Modem"),
-        ProviderClass::FileSms => language.say("File (for testing)", "Datei (für Tests)"),
-        ProviderClass::SmtpEmail => language.say("Mail server", "Mailserver"),
-        ProviderClass::CustomVoice => language.say("Twilio voice service", "Sprachdienst mit Twilio"),
-        ProviderClass::DefaultPush => {
-            language.say("Push service for the LinOTP app", "Push-Dienst für die LinOTP-App")
-        }
+        ProviderClass::SmtpSms => language.say(msg::provider_email_sms_gateway),
+        ProviderClass::SmppSms => language.say(msg::provider_mobile_operator_smpp),
+        ProviderClass::DeviceSms => language.say(msg::provider_gsm_modem),
+        ProviderClass::FileSms => language.say(msg::provider_file_for_testing),
+        ProviderClass::SmtpEmail => language.say(msg::common_mail_server),
+        ProviderClass::CustomVoice => language.say(msg::provider_twilio_voice_service),
+        ProviderClass::DefaultPush => language.say(msg::provider_push_service_for_linotp),
     }
 }
 
@@ -121,7 +104,9 @@ pub(crate) const ENCRYPTION: &str = "encryption";
 pub(crate) fn fields_of(kind: ProviderClass) -> impl Iterator<Item = Field> {
     let value_type = FieldType::Choice(&["starttls", "tls", "none"]);
     provider::fields(kind).iter().filter_map(move |field| match field.role {
-        Some(Role::StartTls) => Some(Field { key: ENCRYPTION, value_type, label: "Encryption", ..*field }),
+        Some(Role::StartTls) => {
+            Some(Field { key: ENCRYPTION, value_type, label: msg::resolver_encryption, ..*field })
+        }
         Some(Role::ImplicitTls) => None,
         Some(_) | None => Some(*field),
     })

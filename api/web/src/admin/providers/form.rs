@@ -3,19 +3,17 @@
 use std::collections::BTreeMap;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::configuration::fields::{self, FieldType};
 use tessera_core::decide::system::provider::ProviderUsage;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 use tessera_core::secret::url_password::SECRET_MASK;
+use tessera_texts::{Language, msg, say};
 
 use super::fields::{
     channel_label, class_label, class_name, classes, fields_of, has_timeout_setting, recipient,
 };
 use super::view::url;
-use crate::admin::field_translations;
 use crate::admin::forms::{Control, Editor, Field, Group};
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{dialog_buttons, url_encode};
@@ -79,10 +77,10 @@ impl Provider<'_> {
     pub(crate) fn title(&self, language: Language) -> &str {
         match (self.is_new, self.channel) {
             (false, _) => self.name,
-            (true, Channel::Sms) => language.say("New SMS provider", "Neuer SMS-Anbieter"),
-            (true, Channel::Email) => language.say("New mail server", "Neuer Mailserver"),
-            (true, Channel::Voice) => language.say("New voice service", "Neuer Sprachdienst"),
-            (true, Channel::Push) => language.say("New push service", "Neuer Push-Dienst"),
+            (true, Channel::Sms) => language.say(msg::provider_new_sms_provider),
+            (true, Channel::Email) => language.say(msg::provider_new_mail_server),
+            (true, Channel::Voice) => language.say(msg::provider_new_voice_service),
+            (true, Channel::Push) => language.say(msg::provider_new_push_service),
         }
     }
 
@@ -92,9 +90,9 @@ impl Provider<'_> {
                 (breadcrumbs(&[("/manage/messages", Section::Messages.name(language))], channel_label(self.channel, language)))
                 div.head {
                     h1 { (self.title(language)) @if !self.is_new { " " span.soft.small { (class_label(self.kind, language)) } } }
-                    @if self.is_default { (StatusStyle::Healthy.badge(&language.say("Default", "Standard"))) }
+                    @if self.is_default { (StatusStyle::Healthy.badge(&language.say(msg::common_default))) }
                     @if self.may_write && !self.is_new && !self.is_default {
-                        (self.action_button("default", language.say("Make default", "Zum Standard machen")))
+                        (self.action_button("default", language.say(msg::common_make_default)))
                     }
                 }
                 @if self.is_new { (self.class_picker(language)) }
@@ -113,7 +111,7 @@ impl Provider<'_> {
         let all = classes(self.channel);
         html! {
             @if all.len() > 1 {
-                nav.chips aria-label=(language.say("Protocol", "Protokoll")) {
+                nav.chips aria-label=(language.say(msg::provider_protocol)) {
                     @for kind in all {
                         a.chip href={ "/manage/messages/" (self.channel.name()) "/new?kind=" (class_name(*kind)) }
                             aria-current=[(*kind == self.kind).then_some("true")] { (class_label(*kind, language)) }
@@ -131,17 +129,15 @@ impl Provider<'_> {
             @match editor.action() {
                 "test" => {}
                 "save" => (editor.not_saved(&table, &self.url())),
-                _ => (editor.alert(language.say("The action failed", "Die Aktion ist fehlgeschlagen"), &[], &self.url())),
+                _ => (editor.alert(language.say(msg::common_action_failed), &[], &self.url())),
             }
             @if self.form.is_some() {
                 fieldset disabled[!self.may_write] { (editor.fields(&table)) }
                 @if self.may_write {
-                    (dialog_buttons(language, "main", "save", language.say("Save", "Speichern"), "/manage/messages"))
+                    (dialog_buttons(language, "main", "save", language.say(msg::common_save), "/manage/messages"))
                 }
             } @else {
-                p { (language.say("This provider is password-protected, so its settings are hidden. To change them, call system/setProvider with the password.",
-                    "Dieser Anbieter ist mit einem Passwort geschützt, seine Einstellungen sind daher ausgeblendet. \
-                     Zum Ändern rufen Sie system/setProvider mit dem Passwort auf.")) }
+                p { (language.say(msg::provider_provider_password_protected_so)) }
             }
             (self.test_panel(language, &table))
         };
@@ -150,32 +146,27 @@ impl Provider<'_> {
 
     pub(crate) fn table(&self, language: Language) -> Vec<Group<'static>> {
         let Some(form) = self.form else { return Vec::new() };
-        let say = |english, german| language.say(english, german);
+        let say = |text| language.say(text);
         let settings = |is_advanced: bool| {
             let fields = fields_of(self.kind).filter(move |field| field.is_advanced == is_advanced);
-            fields.map(|setting| setting_field(language, self.kind, &setting, form.values.get(setting.key)))
+            fields.map(|setting| setting_field(language, &setting, form.values.get(setting.key)))
         };
-        let name = Field::new("name", "Name", Control::Text)
-            .help(say("Letters, digits, _ and -", "Buchstaben, Ziffern, _ und -"));
+        let name = Field::new("name", "Name", Control::Text).help(say(msg::provider_letters_digits_and));
         let control = if has_timeout_setting(self.kind) { Control::Hidden } else { Control::Text };
-        let timeout = Field::new("timeout", say("Timeout (seconds)", "Timeout (Sekunden)"), control)
+        let timeout = Field::new("timeout", say(msg::provider_timeout_seconds), control)
             .value(self.timeout)
-            .help(say(
-                "For example 5, or 3,30 for separate connect and read timeouts",
-                "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt",
-            ));
-        let json = Field::new("config", say("All settings as JSON", "Alle Einstellungen als JSON"), Control::Lines).value(&form.json).help(say(
-            "Changes here override the fields above. Stored passwords appear as asterisks.",
-            "Änderungen hier haben Vorrang vor den Feldern oben. Gespeicherte Passwörter erscheinen als Sternchen.",
-        ));
+            .help(say(msg::provider_for_example_5_or));
+        let json = Field::new("config", say(msg::provider_all_settings_as_json), Control::Lines)
+            .value(&form.json)
+            .help(say(msg::provider_changes_here_override_fields));
         let text = [json, Field::hidden("seen", &form.original_json)]
             .map(|field| Field { shows_input: false, ..field });
         vec![
             Group::new(self.is_new.then_some(name).into_iter().chain(settings(false))).class("settings"),
             Group::new([timeout].into_iter().chain(settings(true)))
                 .class("settings")
-                .collapsible(say("More settings", "Weitere Einstellungen"), false),
-            Group::new(text).collapsible(say("Edit as text", "Als Text bearbeiten"), false),
+                .collapsible(say(msg::provider_more_settings), false),
+            Group::new(text).collapsible(say(msg::common_edit_as_text), false),
         ]
     }
 
@@ -183,28 +174,26 @@ impl Provider<'_> {
         let (label, placeholder) = recipient(self.channel, language);
         let to = Field { placeholder, ..Field::new("to", label, Control::Text) };
         html! {
-            section.trial aria-label=(language.say("Test", "Test")) {
+            section.trial aria-label=(language.say(msg::provider_test)) {
                 @if self.may_write {
                     div.field {
                         label for="to" { (label) }
                         div.row {
                             (self.editor.input(&to, None))
-                            button.button name="action" value="test" data-part="tested" { (language.say("Test", "Testen")) }
+                            button.button name="action" value="test" data-part="tested" { (language.say(msg::common_test)) }
                         }
                         span.help {
-                            (language.say("Tests the settings above, including unsaved changes. Without a recipient, only the connection and credentials are tested.",
-                                "Testet die Einstellungen oben, auch ungespeicherte. Ohne Empfänger werden nur \
-                                 Verbindung und Anmeldung geprüft."))
+                            (language.say(msg::provider_tests_settings_above_including))
                         }
                     }
                 } @else {
-                    button.button name="action" value="test" data-part="tested" { (language.say("Test connection", "Verbindung testen")) }
+                    button.button name="action" value="test" data-part="tested" { (language.say(msg::provider_test_connection)) }
                 }
                 div role="status" {
                     div #tested {
-                        p.wait.soft { (language.say("Waiting for a response…", "Warten auf Antwort…")) }
+                        p.wait.soft { (language.say(msg::provider_waiting_for_response)) }
                         @if let Some(result) = self.test_result { (result.render(language)) }
-                        @if self.editor.action() == "test" { (self.editor.alert(language.say("Not tested", "Nicht getestet"), table, &self.url())) }
+                        @if self.editor.action() == "test" { (self.editor.alert(language.say(msg::provider_not_tested), table, &self.url())) }
                     }
                 }
             }
@@ -216,7 +205,7 @@ impl Provider<'_> {
         html! {
             @if !self.used_by.is_empty() {
                 p.soft {
-                    (language.say("This provider cannot be deleted because these policies use it: ", "Dieser Anbieter kann nicht gelöscht werden, weil diese Richtlinien ihn verwenden: "))
+                    (language.say(msg::provider_provider_cannot_deleted_because))
                     @for (index, usage) in self.used_by.iter().enumerate() {
                         @if index > 0 { ", " }
                         a href={ "/manage/policies/" (url_encode(usage.policy.as_str())) } { (usage.policy) }
@@ -225,12 +214,10 @@ impl Provider<'_> {
                 }
             } @else if self.is_default && !self.is_only_provider {
                 p.soft {
-                    (language.say("The default provider cannot be deleted. Make another provider the default first.",
-                        "Der Standard-Anbieter kann nicht gelöscht werden. Machen Sie zuerst einen anderen zum \
-                         Standard."))
+                    (language.say(msg::provider_default_provider_cannot_deleted))
                 }
             } @else if self.may_write && !self.confirm_removal {
-                p { (button("stop", &format!("{}?ask=remove", self.url()), None, language.say("Delete…", "Löschen…"))) }
+                p { (button("stop", &format!("{}?ask=remove", self.url()), None, language.say(msg::common_delete_dialog))) }
             }
         }
     }
@@ -239,36 +226,21 @@ impl Provider<'_> {
         let form = Form { action: &self.url(), csrf: self.csrf };
         let content = html! {
             @if self.form.is_none() {
-                (field("managed", language.say("Protection password", "Schutz-Passwort"), "", None,
+                (field("managed", language.say(msg::provider_protection_password), "", None,
                     &html! { input.input type="password" name="managed" id="managed" autocomplete="off" required; }))
             }
-            (dialog_buttons(language, "", "remove", language.say("Delete", "Löschen"), &self.url()))
+            (dialog_buttons(language, "", "remove", language.say(msg::common_delete), &self.url()))
         };
         let consequence = match (self.is_only_provider, self.channel) {
-            (false, _) => language.say(
-                "Its settings and password will be deleted.",
-                "Seine Einstellungen und das Passwort werden gelöscht.",
-            ),
-            (true, Channel::Sms) => language.say(
-                "Users will no longer receive codes by SMS.",
-                "Benutzer erhalten keine Codes mehr per SMS.",
-            ),
-            (true, Channel::Email) => language.say(
-                "Users will no longer receive codes by email.",
-                "Benutzer erhalten keine Codes mehr per E-Mail.",
-            ),
-            (true, Channel::Voice) => language.say(
-                "Users will no longer receive codes by phone call.",
-                "Benutzer erhalten keine Codes mehr per Anruf.",
-            ),
-            (true, Channel::Push) => language.say(
-                "The LinOTP app will no longer receive push notifications.",
-                "Die LinOTP-App erhält dann keine Push-Nachrichten mehr.",
-            ),
+            (false, _) => language.say(msg::provider_settings_and_password_will),
+            (true, Channel::Sms) => language.say(msg::provider_users_will_no_longer),
+            (true, Channel::Email) => language.say(msg::provider_users_will_no_longer_receive),
+            (true, Channel::Voice) => language.say(msg::provider_users_will_no_longer_receive_codes),
+            (true, Channel::Push) => language.say(msg::provider_linotp_app_will_no),
         };
         Note {
             tone: Tone::Warn,
-            title: &say!(language, "Delete {0}?", "{0} löschen?", self.name),
+            title: &say!(language, common_delete_name, name = self.name),
             text: consequence,
             buttons: Some(form.wrap("question", &content)),
         }
@@ -279,17 +251,15 @@ impl Provider<'_> {
 impl TestResult {
     fn render(&self, language: Language) -> Html {
         let title = match (&self.problem, self.is_send_test) {
-            (None, true) => language.say("Test message sent", "Testnachricht gesendet"),
-            (None, false) => language.say("Connection successful", "Verbindung erfolgreich"),
-            (Some(_), true) => {
-                language.say("Failed to send the test message", "Testnachricht nicht gesendet")
-            }
-            (Some(_), false) => language.say("Connection test failed", "Test fehlgeschlagen"),
+            (None, true) => language.say(msg::provider_test_message_sent),
+            (None, false) => language.say(msg::provider_connection_successful),
+            (Some(_), true) => language.say(msg::provider_failed_send_test_message),
+            (Some(_), false) => language.say(msg::provider_connection_test_failed),
         };
         let tone = if self.problem.is_some() { Tone::Error } else { Tone::Success };
         let response = html! {
             details {
-                summary { (language.say("Server response", "Antwort des Servers")) }
+                summary { (language.say(msg::provider_server_response)) }
                 pre.said { (self.server_response) }
             }
         };
@@ -303,15 +273,10 @@ impl TestResult {
     }
 }
 
-fn setting_field(
-    language: Language,
-    kind: ProviderClass,
-    setting: &fields::Field,
-    value: Option<&Value>,
-) -> Field<'static> {
-    let (label, help) = field_translations::provider_field_texts(language, kind, setting);
+fn setting_field(language: Language, setting: &fields::Field, value: Option<&Value>) -> Field<'static> {
+    let (label, help) = (language.say(setting.label), language.say(setting.help));
     let help = match setting.value_type == FieldType::Mapping {
-        true => language.say("One per line, e.g. “customer: 17”", "Einer pro Zeile, etwa „kunde: 17“"),
+        true => language.say(msg::provider_one_per_line_e),
         false => help,
     };
     let field = Field {
@@ -328,12 +293,8 @@ fn setting_field(
     };
     match value {
         Some(Value::Text(text)) => field.value(text),
-        Some(Value::Stored) => {
-            Field { placeholder: language.say("stored", "gespeichert"), ..field }.help(language.say(
-                "Leave empty to keep the stored password",
-                "Leer lassen, um das gespeicherte Passwort zu behalten",
-            ))
-        }
+        Some(Value::Stored) => Field { placeholder: language.say(msg::common_stored), ..field }
+            .help(language.say(msg::provider_leave_empty_keep_stored)),
         // A secret field with any value asks for it again.
         Some(Value::MustReenter) => field.value(SECRET_MASK),
         None => field,
@@ -343,8 +304,8 @@ fn setting_field(
 fn option_label(language: Language, value: &str) -> &str {
     match value {
         "starttls" => "STARTTLS",
-        "tls" => language.say("Implicit TLS", "Implizites TLS"),
-        "none" => language.say("None", "Keine"),
+        "tls" => language.say(msg::provider_implicit_tls),
+        "none" => language.say(msg::common_none),
         "basic" => "Basic",
         "digest" => "Digest",
         _ => value,
@@ -353,6 +314,7 @@ fn option_label(language: Language, value: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
+
     use std::sync::LazyLock;
 
     use super::*;
@@ -360,7 +322,7 @@ mod tests {
     static EDITOR: LazyLock<Editor> = LazyLock::new(|| Editor::with_input(&[]));
 
     fn page(provider: &Provider<'_>) -> String {
-        provider.render(Language::English).into_string()
+        provider.render(Language::En).into_string()
     }
 
     fn provider(form: Option<&FormValues>) -> Provider<'_> {

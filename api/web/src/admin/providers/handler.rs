@@ -5,7 +5,6 @@ use std::ops::ControlFlow;
 use serde_json::Value;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::provider::{
@@ -18,6 +17,7 @@ use tessera_core::decision::facts::ProviderTest;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::{Channel, Key};
 use tessera_core::secret::SecretText;
+use tessera_texts::{Language, msg};
 
 use super::fields::{class_name, classes, fields_of};
 use super::form::{FormValues, Provider, TestResult};
@@ -149,13 +149,7 @@ impl ProviderContext {
             return Refusal::Invalid(problem.clone());
         }
         if self.stored.is_none() && refusal.parameter() == Some(REVISION) {
-            return Refusal::invalid(
-                "name",
-                language.say(
-                    "A provider with this name already exists.",
-                    "Einen Anbieter mit diesem Namen gibt es schon.",
-                ),
-            );
+            return Refusal::invalid("name", language.say(msg::provider_provider_with_name_already));
         }
         refusal
     }

@@ -1,11 +1,10 @@
 //! Renders the message providers in failover order.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::system::provider::ProviderUsage;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
+use tessera_texts::{Language, msg, say};
 
 use super::fields::{channel_label, class_label, icon, purpose};
 use crate::components::form::url_encode;
@@ -26,9 +25,9 @@ pub(crate) struct Row {
 impl Row {
     fn usage_badge(&self, language: Language) -> Html {
         match (self.is_default, self.used_by.is_empty()) {
-            (true, _) => StatusStyle::Healthy.badge(&language.say("Default", "Standard")),
-            (false, false) => StatusStyle::Healthy.badge(&language.say("Used by policy", "Per Richtlinie")),
-            (false, true) => StatusStyle::Off.badge(&language.say("Not used", "Unbenutzt")),
+            (true, _) => StatusStyle::Healthy.badge(&language.say(msg::common_default)),
+            (false, false) => StatusStyle::Healthy.badge(&language.say(msg::provider_used_by_policy)),
+            (false, true) => StatusStyle::Off.badge(&language.say(msg::provider_not_used)),
         }
     }
 }
@@ -51,9 +50,8 @@ impl ProvidersPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.work.person {
-                div.head { h1 { (language.say("Messages", "Nachrichten")) } }
-                p.soft { (language.say("Providers deliver codes. For each channel, they are tried in the order listed.",
-                    "Anbieter für den Versand von Codes. Je Kanal wird der oberste zuerst verwendet.")) }
+                div.head { h1 { (language.say(msg::common_messages)) } }
+                p.soft { (language.say(msg::provider_providers_deliver_codes_for)) }
                 @for channel in Channel::ALL { (self.section(language, channel)) }
             }
         }
@@ -63,14 +61,14 @@ impl ProvidersPage<'_> {
         let rows: Vec<&Row> = self.rows.iter().filter(|row| row.channel == channel).collect();
         let add = html! {
             @if self.may_write {
-                (button("", &format!("/manage/messages/{}/new", channel.name()), Some(Icon::Plus), language.say("Add", "Hinzufügen")))
+                (button("", &format!("/manage/messages/{}/new", channel.name()), Some(Icon::Plus), language.say(msg::common_add)))
             }
         };
         html! {
             section aria-labelledby=(channel.name()) {
                 div.head { h2 id=(channel.name()) { (channel_label(channel, language)) } (add) }
                 @if rows.is_empty() {
-                    p.soft { (language.say("None yet. ", "Noch kein Anbieter. ")) (purpose(channel, language)) }
+                    p.soft { (language.say(msg::provider_none_yet)) (purpose(channel, language)) }
                 } @else {
                     ol.card.items.providers { @for row in rows { (item(language, row)) } }
                 }
@@ -90,7 +88,7 @@ fn item(language: Language, row: &Row) -> Html {
                     @if !row.location.is_empty() { ", " (row.location) }
                 }
                 @for usage in &row.used_by {
-                    p.soft.small { (language.say("Policy ", "Richtlinie ")) (usage.policy) (usage_condition_label(language, usage)) }
+                    p.soft.small { (language.say(msg::provider_policy)) (usage.policy) (usage_condition_label(language, usage)) }
                 }
             }
             (row.usage_badge(language))
@@ -100,9 +98,11 @@ fn item(language: Language, row: &Row) -> Html {
 
 /// Describes when a policy falls back to this provider.
 fn usage_condition_label(language: Language, usage: &ProviderUsage) -> String {
-    let text =
-        |after| say!(language, ", if {after} cannot be reached", ", falls {after} nicht erreichbar ist");
-    usage.predecessor.as_ref().map(text).unwrap_or_default()
+    usage
+        .predecessor
+        .as_ref()
+        .map(|after| say!(language, provider_if_after_cannot_reached, after))
+        .unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -119,9 +119,9 @@ mod tests {
             is_default: false,
             used_by: vec![ProviderUsage { policy: "texts".into(), predecessor: Some("main".into()) }],
         };
-        let page = ProvidersPage { rows: &[row], may_write: false }.render(Language::English).into_string();
+        let page = ProvidersPage { rows: &[row], may_write: false }.render(Language::En).into_string();
         assert!(page.contains("Policy texts, if main cannot be reached"), "{page}");
-        assert!(page.contains(purpose(Channel::Voice, Language::English)));
-        assert!(!page.contains(purpose(Channel::Sms, Language::English)) && !page.contains("/new"));
+        assert!(page.contains(purpose(Channel::Voice, Language::En)));
+        assert!(!page.contains(purpose(Channel::Sms, Language::En)) && !page.contains("/new"));
     }
 }

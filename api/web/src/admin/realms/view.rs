@@ -1,10 +1,9 @@
 //! Renders the realm page.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::impact::Impact;
 use tessera_core::user::RealmName;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::resolvers::view::{
     ResolverType, breadcrumb_nav, reachability_badge, realm_url, resolver_url,
@@ -65,7 +64,7 @@ impl RealmPage<'_> {
                 }
                 p.soft { (self.description(language)) }
                 @if let Some(problem) = self.problem {
-                    (Note { tone: Tone::Error, title: language.say("The action failed", "Aktion fehlgeschlagen"), text: problem, buttons: None }.inline())
+                    (Note { tone: Tone::Error, title: language.say(msg::common_action_failed_label), text: problem, buttons: None }.inline())
                 }
                 @if let Some(change) = &self.pending { (self.confirmation(language, change)) }
                 @if let Some(tokens) = self.delete_confirmation { (self.render_dialog(language, tokens)) } @else {
@@ -79,7 +78,7 @@ impl RealmPage<'_> {
     fn confirmation(&self, language: Language, change: &PendingChange<'_>) -> Html {
         let buttons = html! {
             (hidden_input("store", change.resolver))
-            button.button.stop name="action" value=(change.action) { (language.say("Save anyway", "Trotzdem speichern")) }
+            button.button.stop name="action" value=(change.action) { (language.say(msg::common_save_anyway)) }
             (cancel_button(language, &realm_url(self.name)))
         };
         self.form("", &impact::confirmation(language, &change.impact, &buttons))
@@ -87,20 +86,11 @@ impl RealmPage<'_> {
 
     const fn description(&self, language: Language) -> &'static str {
         if self.is_admin_realm {
-            language.say(
-                "All users in these resolvers are administrators. Policies define their permissions.",
-                "Alle Benutzer dieser Resolver sind Administratoren. Richtlinien regeln ihre Berechtigungen.",
-            )
+            language.say(msg::realm_all_users_in_these)
         } else if self.is_default {
-            language.say(
-                "This is the default realm, used for logins that do not specify one.",
-                "Dies ist der Standard-Realm. Er gilt für Anmeldungen ohne Angabe eines Realms.",
-            )
+            language.say(msg::realm_default_realm_used_for)
         } else {
-            language.say(
-                "To log in to this realm, the user or the application must specify it.",
-                "Dieser Realm muss bei der Anmeldung vom Benutzer oder von der Anwendung angegeben werden.",
-            )
+            language.say(msg::realm_log_in_realm_user)
         }
     }
 
@@ -108,11 +98,11 @@ impl RealmPage<'_> {
         let page_url = realm_url(self.name);
         let users = format!("/manage/users?realm={}", url_encode(self.name));
         html! {
-            @if self.may_list_users { (button("", &users, Some(Icon::People), language.say("Users", "Benutzer"))) }
+            @if self.may_list_users { (button("", &users, Some(Icon::People), language.say(msg::common_users))) }
             @if self.may_change && !self.is_admin_realm {
-                @if self.is_default { (self.action_button("", "no-default", language.say("Unset as default", "Standard aufheben"))) }
-                @else { (self.action_button("", "default", language.say("Make default", "Zum Standard machen"))) }
-                (button("stop", &format!("{page_url}?ask=remove"), None, language.say("Delete…", "Löschen…")))
+                @if self.is_default { (self.action_button("", "no-default", language.say(msg::realm_unset_as_default))) }
+                @else { (self.action_button("", "default", language.say(msg::common_make_default))) }
+                (button("stop", &format!("{page_url}?ask=remove"), None, language.say(msg::common_delete_dialog)))
             }
         }
     }
@@ -120,7 +110,7 @@ impl RealmPage<'_> {
     fn resolver_list(&self, language: Language) -> Html {
         html! {
             section {
-                div.head { h2 { (language.say("Resolvers, in lookup order", "Reihenfolge der Resolver")) } }
+                div.head { h2 { (language.say(msg::realm_resolvers_in_lookup_order)) } }
                 ol.card.items.stores.members {
                     @for (index, member) in self.members.iter().enumerate() { (self.render_member(language, index, member)) }
                 }
@@ -131,7 +121,7 @@ impl RealmPage<'_> {
 
     fn render_member(&self, language: Language, index: usize, member: &Member) -> Html {
         let name = member.name.as_str();
-        let up = say!(language, "Move {name} up", "{name} nach oben");
+        let up = say!(language, realm_move_name_up, name);
         html! {
             li {
                 span.soft { (index + 1) }
@@ -144,7 +134,7 @@ impl RealmPage<'_> {
                     (self.form("buttons", &html! {
                         (hidden_input("store", name))
                         @if index > 0 { button.button.round name="action" value="up" aria-label=(up) title=(up) { (Icon::Up) } }
-                        button.button name="action" value="out" { (language.say("Remove", "Entfernen")) }
+                        button.button name="action" value="out" { (language.say(msg::common_remove_label)) }
                     }))
                 } @else { span {} }
             }
@@ -157,30 +147,27 @@ impl RealmPage<'_> {
         self.form(
             "addition",
             &html! {
-                label.soft for="store" { (language.say("Add resolver", "Weiterer Resolver")) }
+                label.soft for="store" { (language.say(msg::realm_add_resolver)) }
                 (dropdown("store", &options, ""))
-                button.button name="action" value="add" { (language.say("Add", "Hinzufügen")) }
+                button.button name="action" value="add" { (language.say(msg::common_add)) }
             },
         )
     }
 
     fn alias_list(&self, language: Language) -> Html {
-        let help = language.say(
-            "Users can log in with an alias instead of the realm name, as in CORP\\anna or anna@corp.example.",
-            "Benutzer können statt des Realm-Namens einen Alias angeben, etwa CORP\\anna oder anna@corp.example.",
-        );
+        let help = language.say(msg::realm_users_can_log_in);
         html! {
             section {
-                div.head { h2 { (language.say("Aliases", "Aliasse")) } }
+                div.head { h2 { (language.say(msg::realm_aliases)) } }
                 @if !self.aliases.is_empty() {
                     ul.card.items.stores.aliases { @for alias in self.aliases { (self.alias(language, alias.as_str())) } }
                 }
                 p.soft.addition { (help) }
                 @if self.may_change {
                     (self.form("addition", &html! {
-                        label.soft for="alias" { (language.say("New alias", "Neuer Alias")) }
+                        label.soft for="alias" { (language.say(msg::realm_new_alias)) }
                         input.input type="text" name="alias" id="alias" required autocapitalize="none" spellcheck="false";
-                        button.button name="action" value="add-alias" { (language.say("Add alias", "Alias hinzufügen")) }
+                        button.button name="action" value="add-alias" { (language.say(msg::realm_add_alias)) }
                     }))
                 }
             }
@@ -188,14 +175,14 @@ impl RealmPage<'_> {
     }
 
     fn alias(&self, language: Language, alias: &str) -> Html {
-        let label = say!(language, "Remove {alias}", "{alias} entfernen");
+        let label = say!(language, realm_remove_alias, alias);
         html! {
             li {
                 span { (alias) }
                 @if self.may_change {
                     (self.form("", &html! {
                         (hidden_input("alias", alias))
-                        button.button name="action" value="remove-alias" aria-label=(label) { (language.say("Remove", "Entfernen")) }
+                        button.button name="action" value="remove-alias" aria-label=(label) { (language.say(msg::common_remove_label)) }
                     }))
                 }
             }
@@ -205,40 +192,23 @@ impl RealmPage<'_> {
     fn render_dialog(&self, language: Language, tokens: Option<u64>) -> Html {
         let name = self.name;
         let token_note = match tokens {
-            None => language
-                .say("Its tokens will be removed from the realm.", "Die Token werden aus dem Realm entfernt.")
-                .to_owned(),
-            Some(0) => language.say("The realm has no tokens.", "Der Realm enthält keine Token.").to_owned(),
-            Some(1) => language
-                .say(
-                    "1 token will be removed from the realm and will no longer work in it.",
-                    "1 Token wird aus dem Realm entfernt und gilt dort nicht mehr.",
-                )
-                .to_owned(),
+            None => language.say(msg::realm_tokens_will_removed_from).to_owned(),
+            Some(0) => language.say(msg::realm_realm_no_tokens).to_owned(),
+            Some(1) => language.say(msg::realm_1_token_will_removed).to_owned(),
             Some(count) => {
                 let count = language.number(count);
-                say!(
-                    language,
-                    "{count} tokens will be removed from the realm and will no longer work in it.",
-                    "{count} Token werden aus dem Realm entfernt und gelten dort nicht mehr."
-                )
+                say!(language, realm_count_tokens_will_removed, count)
             }
         };
-        let disabled_note = language.say(
-            " Assigned tokens with no other realm will be disabled.",
-            " Zugewiesene Token ohne weiteren Realm werden deaktiviert.",
-        );
-        let resolver_note = language.say(
-            " Its resolvers and the policies that refer to it are kept.",
-            " Seine Resolver und Richtlinien bleiben erhalten.",
-        );
+        let disabled_note = language.say(msg::realm_assigned_tokens_with_no);
+        let resolver_note = language.say(msg::realm_resolvers_and_policies_refer);
         self.form(
             "card question boxed",
             &html! {
-                h2 { (say!(language, "Delete the realm {name}?", "Den Realm {name} löschen?")) }
+                h2 { (say!(language, realm_delete_realm_name, name)) }
                 p { (token_note) @if tokens != Some(0) { (disabled_note) } (resolver_note) }
                 @if let Some(found) = &self.deletion_impact { (impact::render(language, found)) }
-                (dialog_buttons(language, "stop", "remove", language.say("Delete", "Löschen"), &realm_url(name)))
+                (dialog_buttons(language, "stop", "remove", language.say(msg::common_delete), &realm_url(name)))
             },
         )
     }

@@ -16,6 +16,7 @@ use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
 use tessera_core::policy::NO_REALM;
 use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::user::RealmName;
+use tessera_texts::msg;
 
 use super::view::{EnrolledUsers, RealmCounts, Reports, TrendChart, TrendSection};
 use crate::admin::context::AdminContext;
@@ -70,7 +71,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         problem: problem.as_deref(),
         csrf: &ctx.csrf,
     };
-    Ok(ctx.page_with_flash(&call, ctx.language.say("Reports", "Berichte"), &page.render(ctx.language)))
+    Ok(ctx.page_with_flash(&call, ctx.language.say(msg::common_reports), &page.render(ctx.language)))
 }
 
 fn name(realm: &RealmName) -> String {

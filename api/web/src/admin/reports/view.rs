@@ -1,8 +1,7 @@
 //! Renders current and historical token and user counts.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Label, Language, msg, say};
 
 use crate::components::form::{alert, dialog_buttons, dropdown, text, url_encode};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field};
@@ -76,17 +75,17 @@ pub(crate) struct Reports<'a> {
 const PAGE: &str = "/manage/reports";
 
 /// The selectable token statuses, by their LinOTP names.
-const STATES: [(&str, [&str; 2]); 6] = [
-    ("total", ["All tokens", "Alle Token"]),
-    ("active", ["Enabled tokens", "Aktivierte Token"]),
-    ("inactive", ["Disabled tokens", "Deaktivierte Token"]),
-    ("assigned", ["Assigned tokens", "Zugewiesene Token"]),
-    ("unassigned", ["Unassigned tokens", "Nicht zugewiesene Token"]),
-    ("total users", ["Token owners", "Token-Besitzer"]),
+const STATES: [(&str, Label); 6] = [
+    ("total", msg::report_all_tokens),
+    ("active", msg::report_enabled_tokens),
+    ("inactive", msg::report_disabled_tokens),
+    ("assigned", msg::report_assigned_tokens),
+    ("unassigned", msg::common_unassigned_tokens),
+    ("total users", msg::report_token_owners),
 ];
 
 fn realm(language: Language, name: &str) -> &str {
-    if name.is_empty() { language.say("No realm", "Kein Realm") } else { name }
+    if name.is_empty() { language.say(msg::report_no_realm) } else { name }
 }
 
 fn number(language: Language, number: Option<u64>) -> String {
@@ -98,9 +97,9 @@ impl Reports<'_> {
         html! {
             div.work.person.settings.reports {
                 div.head {
-                    h1 { (language.say("Reports", "Berichte")) }
+                    h1 { (language.say(msg::common_reports)) }
                     @if let Some(past) = self.trend.filter(|past| past.may_export && past.has_data()) {
-                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}&until={}", url_encode(&past.from), url_encode(&past.to)), None, language.say("Export CSV", "CSV exportieren")))
+                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}&until={}", url_encode(&past.from), url_encode(&past.to)), None, language.say(msg::common_export_csv)))
                     }
                 }
                 (alert(self.problem))
@@ -124,7 +123,7 @@ impl Reports<'_> {
                     td.end {
                         @match enrolled {
                             EnrolledUsers::NotCounted => { "–" }
-                            EnrolledUsers::Unknown => { (language.say("User list incomplete", "Liste unvollständig")) }
+                            EnrolledUsers::Unknown => { (language.say(msg::common_user_list_incomplete)) }
                             EnrolledUsers::Counted(count) => { (language.number(count)) }
                         }
                     }
@@ -135,38 +134,35 @@ impl Reports<'_> {
         html! {
             section #today {
                 div.head {
-                    h2 { (language.say("Today", "Heute")) }
+                    h2 { (language.say(msg::common_today)) }
                     @if self.may_count_users && !has_user_counts {
                         a.small href={ (PAGE) "?people=yes" } data-part="today" {
-                            (language.say("Count all users", "Alle Benutzer zählen"))
+                            (language.say(msg::report_count_all_users))
                         }
                     }
                 }
-                div.scroll tabindex="0" role="region" aria-label=(language.say("Current counts", "Aktuelle Zahlen")) {
+                div.scroll tabindex="0" role="region" aria-label=(language.say(msg::report_current_counts)) {
                     table.table.numbers {
                         thead {
                             tr {
                                 th { "Realm" }
-                                th.end { (language.say("Tokens", "Token")) }
-                                th.end { (language.say("Enabled", "Aktiviert")) }
-                                th.end { (language.say("Disabled", "Deaktiviert")) }
-                                th.end { (language.say("Setup incomplete", "Nicht eingerichtet")) }
-                                th.end { (language.say("Assigned", "Zugewiesen")) }
-                                th.end { (language.say("Unassigned", "Nicht zugewiesen")) }
-                                th.end { (language.say("Token owners", "Token-Besitzer")) }
-                                th.end { (language.say("Users with a token", "Benutzer mit Token")) }
-                                @if has_user_counts { th.end { (language.say("Users", "Benutzer")) } }
+                                th.end { (language.say(msg::common_tokens)) }
+                                th.end { (language.say(msg::common_enabled)) }
+                                th.end { (language.say(msg::common_disabled)) }
+                                th.end { (language.say(msg::common_setup_incomplete)) }
+                                th.end { (language.say(msg::report_assigned)) }
+                                th.end { (language.say(msg::common_unassigned_label)) }
+                                th.end { (language.say(msg::report_token_owners)) }
+                                th.end { (language.say(msg::common_users_with_token)) }
+                                @if has_user_counts { th.end { (language.say(msg::common_users)) } }
                             }
                         }
                         tbody { @for (name, counts) in rows { (line(realm(language, name), counts)) } }
-                        @if rows.len() > 1 { tfoot { (line(language.say("Total", "Gesamt"), &self.totals)) } }
+                        @if rows.len() > 1 { tfoot { (line(language.say(msg::report_total), &self.totals)) } }
                     }
                 }
                 p.soft.small {
-                    (language.say(
-                        "Token owners include administrators, and accounts that are disabled or deleted in the directory.",
-                        "Zu den Token-Besitzern zählen auch Administratoren und im Verzeichnis deaktivierte oder gelöschte Konten.",
-                    ))
+                    (language.say(msg::report_token_owners_include_administrators))
                 }
             }
         }
@@ -181,34 +177,34 @@ impl TrendSection {
     fn render(&self, language: Language, csrf: &str) -> Html {
         html! {
             section #past {
-                div.head { h2 { (language.say("Over time", "Verlauf")) } }
+                div.head { h2 { (language.say(msg::report_over_time)) } }
                 @if self.is_recorded == Some(false) { (reporting_disabled_note(language)) }
                 @if self.has_data() {
                     (self.filter_form(language))
                     (self.table(language))
                     (self.steps(language))
                 } @else if self.is_recorded.is_none() {
-                    p.soft { (language.say("No counts are recorded. You may not see whether recording is on.", "Es sind keine Zahlen aufgezeichnet. Ob die Aufzeichnung läuft, dürfen Sie nicht sehen.")) }
+                    p.soft { (language.say(msg::report_no_counts_recorded_may)) }
                 } @else if self.is_recorded == Some(true) {
-                    p.soft { (language.say("No counts have changed since recording began.", "Seit Beginn der Aufzeichnung gab es keine Änderungen.")) }
+                    p.soft { (language.say(msg::report_no_counts_changed_since)) }
                 }
                 @if let Some(day) = &self.purge_before {
                     (purge_dialog(language, day, csrf))
                 } @else if self.may_purge && self.has_data() {
-                    p { (button("stop", &format!("{PAGE}?ask=forget"), None, language.say("Delete old data…", "Alte Daten löschen…"))) }
+                    p { (button("stop", &format!("{PAGE}?ask=forget"), None, language.say(msg::report_delete_old_data))) }
                 }
             }
         }
     }
 
     fn filter_form(&self, language: Language) -> Html {
-        let states = STATES.map(|(name, [english, german])| (name, language.say(english, german)));
+        let states = STATES.map(|(name, text)| (name, language.say(text)));
         html! {
             form.period action=(PAGE) {
-                (field("status", language.say("Metric", "Kennzahl"), "", None, &dropdown("status", &states, self.status)))
-                (field("from", language.say("From", "Von"), "", None, &text("from", "date", &self.from)))
-                (field("to", language.say("To", "Bis"), "", None, &text("to", "date", &self.to)))
-                button.button { (language.say("Show", "Anzeigen")) }
+                (field("status", language.say(msg::report_metric), "", None, &dropdown("status", &states, self.status)))
+                (field("from", language.say(msg::common_from), "", None, &text("from", "date", &self.from)))
+                (field("to", language.say(msg::report_to), "", None, &text("to", "date", &self.to)))
+                button.button { (language.say(msg::report_show)) }
             }
         }
     }
@@ -218,16 +214,16 @@ impl TrendSection {
             self.trends.iter().flat_map(|trend| &trend.steps).flatten().max().copied().unwrap_or_default();
         let visible = self.trends.iter().filter(|trend| trend.all_time_peak.is_some());
         html! {
-            div.scroll tabindex="0" role="region" aria-label=(language.say("Counts over time", "Zahlen im Verlauf")) {
+            div.scroll tabindex="0" role="region" aria-label=(language.say(msg::report_counts_over_time)) {
                 table.table.numbers {
                     thead {
                         tr {
                             th { "Realm" }
-                            th.end { (language.say("End of period", "Am Ende")) }
-                            th.end { (language.say("Peak", "Höchststand")) }
-                            th { (language.say("Reached", "Erreicht")) }
-                            th.end { (language.say("All-time peak", "Allzeithoch")) }
-                            th { (language.say("Trend", "Verlauf")) }
+                            th.end { (language.say(msg::report_end_period)) }
+                            th.end { (language.say(msg::report_peak)) }
+                            th { (language.say(msg::report_reached)) }
+                            th.end { (language.say(msg::report_all_time_peak)) }
+                            th { (language.say(msg::report_trend)) }
                         }
                     }
                     tbody {
@@ -239,7 +235,7 @@ impl TrendSection {
                                 td.soft {
                                     @match &trend.highest {
                                         Some((_, Some(when))) => (when.render_short(language)),
-                                        Some((_, None)) => (language.say("earlier", "vorher")),
+                                        Some((_, None)) => (language.say(msg::report_earlier)),
                                         None => "–",
                                     }
                                 }
@@ -257,10 +253,10 @@ impl TrendSection {
         let visible: Vec<&TrendChart> =
             self.trends.iter().filter(|trend| trend.all_time_peak.is_some()).collect();
         let title = match self.days {
-            1 => language.say("Daily peaks", "Höchststand pro Tag"),
-            7 => language.say("Weekly peaks", "Höchststand pro Woche"),
-            30 => language.say("30-day peaks", "Höchststand pro 30 Tage"),
-            _ => language.say("Yearly peaks", "Höchststand pro Jahr"),
+            1 => language.say(msg::report_daily_peaks),
+            7 => language.say(msg::report_weekly_peaks),
+            30 => language.say(msg::report_30_day_peaks),
+            _ => language.say(msg::report_yearly_peaks),
         };
         html! {
             details {
@@ -269,7 +265,7 @@ impl TrendSection {
                     table.table.numbers {
                         thead {
                             tr {
-                                th { (language.say("From", "Ab")) }
+                                th { (language.say(msg::report_from)) }
                                 @for trend in &visible { th.end { (realm(language, &trend.realm)) } }
                             }
                         }
@@ -289,16 +285,11 @@ impl TrendSection {
 }
 
 fn reporting_disabled_note(language: Language) -> Html {
-    let add =
-        button("", "/manage/policies/new", Some(Icon::Plus), language.say("New policy", "Neue Richtlinie"));
+    let add = button("", "/manage/policies/new", Some(Icon::Plus), language.say(msg::common_new_policy));
     Note {
         tone: Tone::Info,
-        title: language.say("History is not being recorded", "Der Verlauf wird nicht aufgezeichnet"),
-        text: language.say(
-            "To record the token count whenever it changes, add a policy in the “reporting” scope with the \
-             “token_total” action.",
-            "Mit einer Richtlinie im Bereich „reporting“ und der Aktion „token_total“ wird die Zahl der Token aufgezeichnet, sobald sie sich ändert.",
-        ),
+        title: language.say(msg::report_history_not_being_recorded),
+        text: language.say(msg::report_record_token_count_whenever),
         buttons: Some(add),
     }
     .inline()
@@ -306,16 +297,13 @@ fn reporting_disabled_note(language: Language) -> Html {
 
 fn purge_dialog(language: Language, day: &str, csrf: &str) -> Html {
     let content = html! {
-        (field("date", language.say("Delete data before", "Daten löschen vor dem"), "", None, &text("date", "date", day)))
-        (dialog_buttons(language, "", "forget", language.say("Delete", "Löschen"), PAGE))
+        (field("date", language.say(msg::report_delete_data_before), "", None, &text("date", "date", day)))
+        (dialog_buttons(language, "", "forget", language.say(msg::common_delete), PAGE))
     };
     Note {
         tone: Tone::Warn,
-        title: language.say("Delete old report data?", "Alte Daten löschen?"),
-        text: language.say(
-            "The data is deleted from all reports, in every realm you can view. This cannot be undone.",
-            "Die Daten werden in allen für Sie sichtbaren Realms gelöscht. Das lässt sich nicht rückgängig machen.",
-        ),
+        title: language.say(msg::report_delete_old_report_data),
+        text: language.say(msg::report_data_deleted_from_all),
         buttons: Some(Form { action: PAGE, csrf }.wrap("question", &content)),
     }
     .inline()
@@ -340,7 +328,7 @@ fn chart(language: Language, steps: &[Option<u64>], y_max: u64) -> Html {
         .map(|count| number(language, count.copied()));
     html! {
         svg.chart viewBox={ "0 -4 " (steps.len().max(1)) " " (CHART_HEIGHT + 8) } preserveAspectRatio="none" role="img"
-            aria-label=(say!(language, "from {first} to {last}", "von {first} auf {last}")) {
+            aria-label=(say!(language, report_from_first_last, first, last)) {
             path d=(path) vector-effect="non-scaling-stroke" {}
         }
     }
@@ -352,10 +340,10 @@ mod tests {
 
     #[test]
     fn chart_has_gaps_for_missing_data() {
-        let chart = chart(Language::English, &[None, Some(5), Some(10), None, Some(0)], 10).into_string();
+        let chart = chart(Language::En, &[None, Some(5), Some(10), None, Some(0)], 10).into_string();
         assert!(chart.contains(r#"d="M1 50H2V0H3M4 100H5""#), "{chart}");
         assert!(chart.contains("from 5 to 0") && !chart.contains("style"));
-        assert!(super::chart(Language::English, &[], 0).into_string().contains(r#"d="""#));
+        assert!(super::chart(Language::En, &[], 0).into_string().contains(r#"d="""#));
     }
 
     #[test]
@@ -364,7 +352,7 @@ mod tests {
             let all =
                 RealmCounts { tokens: 3, enabled: 2, assigned: 1, owner_count: 1, ..RealmCounts::default() };
             Reports { today, totals: all, may_count_users: false, trend: None, problem: None, csrf: "" }
-                .render(Language::English)
+                .render(Language::En)
                 .into_string()
         };
         assert!(!page(None).contains("Today") && !page(None).contains("Over time"));

@@ -1,8 +1,7 @@
 //! Renders the resolver page.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Language, msg, say};
 
 use super::view::{
     ResolverType, breadcrumb_nav, links, reachability_badge, realm_url, resolver_url, user_count,
@@ -61,13 +60,12 @@ impl ResolverPage<'_> {
                 p.soft {
                     (self.kind.name(language)) " · "
                     @if let Some(count) = self.count { (user_count(language, count)) " · " }
-                    @if self.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
-                    @else { (language.say("in ", "in ")) (links(language, self.realms, realm_url)) }
+                    @if self.realms.is_empty() { (language.say(msg::resolver_not_in_any_realm)) }
+                    @else { (language.say(msg::resolver_in)) (links(language, self.realms, realm_url)) }
                     " · " (reachability_badge(language, self.is_reachable))
                 }
                 @if !self.linked.is_empty() {
-                    p.soft { (say!(language, "Counts as holding the same people as {0}, because of a replacement. If it does not, give them different organizations under Settings.",
-                        "Enthält seit einem Austausch dieselben Personen wie {0}. Falls nicht, geben Sie beiden unter Einstellungen verschiedene Organisationen.", self.linked.join(", "))) }
+                    p.soft { (say!(language, resolver_counts_as_holding_same, linked = self.linked.join(", "))) }
                 }
                 @if let Some(problem) = &self.problem { (problem) }
                 @match self.dialog {
@@ -84,12 +82,12 @@ impl ResolverPage<'_> {
         let page_url = resolver_url(self.name);
         let copy = format!("/manage/stores/new?from={}", form::url_encode(self.name));
         html! {
-            @if self.kind != ResolverType::Imported { (button("", &copy, None, language.say("Duplicate", "Duplizieren"))) }
+            @if self.kind != ResolverType::Imported { (button("", &copy, None, language.say(msg::common_duplicate))) }
             @if !self.migration_targets.is_empty() {
-                (button("", &format!("{page_url}?ask=replace"), Some(Icon::Swap), language.say("Replace…", "Ersetzen…")))
-                (button("", &format!("{page_url}?ask=move"), None, language.say("Move tokens…", "Token verschieben…")))
+                (button("", &format!("{page_url}?ask=replace"), Some(Icon::Swap), language.say(msg::common_replace)))
+                (button("", &format!("{page_url}?ask=move"), None, language.say(msg::resolver_move_tokens)))
             }
-            (button("stop", &format!("{page_url}?ask=remove"), None, language.say("Delete…", "Löschen…")))
+            (button("stop", &format!("{page_url}?ask=remove"), None, language.say(msg::common_delete_dialog)))
         }
     }
 
@@ -101,17 +99,13 @@ impl ResolverPage<'_> {
     fn move_dialog(&self, language: Language) -> Html {
         let options: Vec<(&str, &str)> =
             self.migration_targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
-        let label = language.say("Target resolver", "Ziel-Resolver");
+        let label = language.say(msg::resolver_target_resolver);
         self.render_dialog(
-            language.say("Move tokens to another resolver", "Token zu einem anderen Resolver verschieben"),
-            language.say(
-                "Users are matched by username. Tokens of users who are not in the target resolver are not moved.",
-                "Benutzer werden über den Benutzernamen zugeordnet. Fehlt ein Benutzer im Ziel, werden seine Token \
-                 nicht verschoben.",
-            ),
+            language.say(msg::resolver_move_tokens_another_resolver),
+            language.say(msg::resolver_users_matched_by_username),
             &html! {
                 (field("to", label, "", None, &dropdown("to", &options, "")))
-                (dialog_buttons(language, "main", "move", language.say("Move tokens", "Token verschieben"), &resolver_url(self.name)))
+                (dialog_buttons(language, "main", "move", language.say(msg::resolver_move_tokens_label), &resolver_url(self.name)))
             },
         )
     }
@@ -120,14 +114,11 @@ impl ResolverPage<'_> {
         let options: Vec<_> =
             self.migration_targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
         self.render_dialog(
-            language.say("Replace this resolver", "Diesen Resolver ersetzen"),
-            language.say(
-                "Tokens, realms, applications, policies and roles switch to the new resolver at once. You see a preview first.",
-                "Token, Realms, Anwendungen, Richtlinien und Rollen wechseln gleichzeitig zum neuen Resolver. Sie sehen zuerst eine Vorschau.",
-            ),
+            language.say(msg::resolver_replace_resolver),
+            language.say(msg::resolver_tokens_realms_applications_policies),
             &html! {
-                (field("to", language.say("New resolver", "Neuer Resolver"), "", None, &dropdown("to", &options, "")))
-                (dialog_buttons(language, "main", "preview-replacement", language.say("Preview", "Vorschau"), &resolver_url(self.name)))
+                (field("to", language.say(msg::resolver_new_resolver), "", None, &dropdown("to", &options, "")))
+                (dialog_buttons(language, "main", "preview-replacement", language.say(msg::common_preview), &resolver_url(self.name)))
             },
         )
     }
@@ -137,28 +128,22 @@ impl ResolverPage<'_> {
         if !self.realms.is_empty() {
             return html! {
                 div.card.question.boxed {
-                    h2 { (say!(language, "{name} is still in use", "{name} wird noch verwendet")) }
-                    p { (language.say("Remove it from these realms first: ", "Entfernen Sie den Resolver zuerst aus diesen Realms: ")) (links(language, self.realms, realm_url)) }
+                    h2 { (say!(language, resolver_name_still_in_use, name)) }
+                    p { (language.say(msg::resolver_remove_from_these_realms)) (links(language, self.realms, realm_url)) }
                     div.buttons { (cancel_button(language, &resolver_url(self.name))) }
                 }
             };
         }
         let text = if self.kind == ResolverType::Imported {
-            language.say(
-                "Its imported users will be deleted too. This cannot be undone.",
-                "Die importierten Benutzer werden ebenfalls gelöscht. Das lässt sich nicht rückgängig machen.",
-            )
+            language.say(msg::resolver_imported_users_will_deleted)
         } else {
-            language.say(
-                "Only the connection settings and password are deleted. The users themselves are not affected.",
-                "Nur die Verbindungsdaten und das Passwort werden gelöscht. Die Benutzer selbst bleiben erhalten.",
-            )
+            language.say(msg::resolver_only_connection_settings_and)
         };
         self.render_dialog(
-            &say!(language, "Delete {name}?", "{name} löschen?"),
+            &say!(language, common_delete_name, name),
             text,
             &html! {
-                (dialog_buttons(language, "stop", "remove", language.say("Delete", "Löschen"), &resolver_url(self.name)))
+                (dialog_buttons(language, "stop", "remove", language.say(msg::common_delete), &resolver_url(self.name)))
             },
         )
     }
@@ -168,7 +153,7 @@ pub(crate) fn new_resolver_page(language: Language, kind: ResolverType, form: &H
     html! {
         div.work.person {
             div {
-                (breadcrumbs(&[("/manage/stores", Section::Resolvers.name(language)), ("/manage/stores/new", language.say("New resolver", "Neuer Resolver"))], ""))
+                (breadcrumbs(&[("/manage/stores", Section::Resolvers.name(language)), ("/manage/stores/new", language.say(msg::resolver_new_resolver))], ""))
                 h1 { (kind.name(language)) }
             }
             (form)

@@ -1,46 +1,30 @@
 //! Titles and troubleshooting advice for resolver errors.
 
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::resolver::failure::FailureCause;
+use tessera_texts::{Label, Language, msg, say};
 
 pub(super) const fn title(language: Language, cause: &FailureCause) -> &'static str {
-    let (english, german) = match cause {
-        FailureCause::EncryptionRequired => {
-            ("The server requires encryption", "Der Server verlangt Verschlüsselung")
-        }
-        FailureCause::AnonymousBindRefused => {
-            ("Anonymous bind is not allowed", "Anonymer Bind ist nicht erlaubt")
-        }
-        FailureCause::CredentialsRefused => ("Invalid credentials", "Ungültige Zugangsdaten"),
-        FailureCause::CertificateNameMismatch(_) => {
-            ("The certificate does not match the hostname", "Das Zertifikat passt nicht zum Hostnamen")
-        }
-        FailureCause::UnknownCertificateAuthority => {
-            ("The certificate was issued by an unknown CA", "Das Zertifikat stammt von einer unbekannten CA")
-        }
-        FailureCause::CertificateExpired => (
-            "The certificate has expired or is not yet valid",
-            "Das Zertifikat ist abgelaufen oder noch nicht gültig",
-        ),
-        FailureCause::CertificateInvalid => ("Invalid certificate", "Ungültiges Zertifikat"),
-        FailureCause::TlsFailed => ("TLS connection failed", "TLS-Fehler"),
-        FailureCause::UnknownHost => ("Host not found", "Host nicht gefunden"),
-        FailureCause::ConnectionRefused => ("Connection refused", "Verbindung abgelehnt"),
-        FailureCause::NoResponse => ("Connection timed out", "Verbindungs-Timeout"),
-        FailureCause::BaseDnNotFound => ("Base DN not found", "Basis-DN nicht gefunden"),
-        FailureCause::DatabaseNotFound => ("Database not found", "Datenbank nicht gefunden"),
-        FailureCause::TableNotFound => ("Table or column not found", "Tabelle oder Spalte nicht gefunden"),
-        FailureCause::FileNotFound => {
-            ("File not found on this node", "Datei auf diesem Knoten nicht gefunden")
-        }
-        FailureCause::PermissionDenied => {
-            ("No permission to read the file", "Kein Lesezugriff auf die Datei")
-        }
-        FailureCause::NoUsableLine => ("The file contains no users", "Die Datei enthält keine Benutzer"),
-        FailureCause::Other => ("The action failed", "Aktion fehlgeschlagen"),
+    let text = match cause {
+        FailureCause::EncryptionRequired => msg::resolver_server_requires_encryption,
+        FailureCause::AnonymousBindRefused => msg::resolver_anonymous_bind_not_allowed,
+        FailureCause::CredentialsRefused => msg::resolver_invalid_credentials,
+        FailureCause::CertificateNameMismatch(_) => msg::resolver_certificate_does_not_match,
+        FailureCause::UnknownCertificateAuthority => msg::resolver_certificate_issued_by_unknown,
+        FailureCause::CertificateExpired => msg::resolver_certificate_expired_or_not,
+        FailureCause::CertificateInvalid => msg::resolver_invalid_certificate,
+        FailureCause::TlsFailed => msg::resolver_tls_connection_failed,
+        FailureCause::UnknownHost => msg::resolver_host_not_found,
+        FailureCause::ConnectionRefused => msg::resolver_connection_refused,
+        FailureCause::NoResponse => msg::resolver_connection_timed_out,
+        FailureCause::BaseDnNotFound => msg::resolver_base_dn_not_found,
+        FailureCause::DatabaseNotFound => msg::resolver_database_not_found,
+        FailureCause::TableNotFound => msg::resolver_table_or_column_not,
+        FailureCause::FileNotFound => msg::resolver_file_not_found_on,
+        FailureCause::PermissionDenied => msg::resolver_no_permission_read_file,
+        FailureCause::NoUsableLine => msg::resolver_file_contains_no_users,
+        FailureCause::Other => msg::common_action_failed_label,
     };
-    language.say(english, german)
+    language.say(text)
 }
 
 pub(super) fn advice(language: Language, cause: &FailureCause) -> String {
@@ -48,85 +32,31 @@ pub(super) fn advice(language: Language, cause: &FailureCause) -> String {
         && !names.is_empty()
     {
         let names = names.join(", ");
-        return say!(
-            language,
-            "Connect using one of the hostnames in the certificate: {names}",
-            "Verwenden Sie einen der Hostnamen aus dem Zertifikat: {names}"
-        );
+        return say!(language, resolver_connect_using_one_hostnames, names);
     }
-    let (english, german) = general_advice(cause);
-    language.say(english, german).to_owned()
+    let text = general_advice(cause);
+    language.say(text).to_owned()
 }
 
-const fn general_advice(cause: &FailureCause) -> (&'static str, &'static str) {
+const fn general_advice(cause: &FailureCause) -> Label {
     match cause {
-        FailureCause::EncryptionRequired => {
-            ("Use ldaps:// or enable StartTLS.", "Verwenden Sie ldaps:// oder StartTLS.")
-        }
-        FailureCause::AnonymousBindRefused => (
-            "Enter the bind DN and password of an account with read access.",
-            "Geben Sie Bind-DN und Passwort eines Kontos mit Lesezugriff ein.",
-        ),
-        FailureCause::CredentialsRefused => (
-            "Check the account and password. The account may also be locked or expired.",
-            "Prüfen Sie Konto und Passwort. Das Konto kann auch gesperrt oder abgelaufen sein.",
-        ),
-        FailureCause::CertificateNameMismatch(_) => (
-            "The certificate contains no hostnames. Issue one with the server’s hostname as a subject alternative name (SAN).",
-            "Das Zertifikat enthält keinen Hostnamen. Stellen Sie eines mit dem Hostnamen als Subject Alternative Name (SAN) aus.",
-        ),
-        FailureCause::UnknownCertificateAuthority => (
-            "Open “Encryption” and paste the CA certificate.",
-            "Öffnen Sie „Verschlüsselung“ und fügen Sie das CA-Zertifikat ein.",
-        ),
-        FailureCause::CertificateExpired => (
-            "Renew the server’s certificate. If it is still valid, check the system clocks.",
-            "Erneuern Sie das Zertifikat des Servers. Falls es noch gültig ist, prüfen Sie die Systemzeit.",
-        ),
-        FailureCause::CertificateInvalid => (
-            "The server needs its own server certificate, not a CA certificate.",
-            "Der Server braucht ein eigenes Server-Zertifikat, kein CA-Zertifikat.",
-        ),
-        FailureCause::TlsFailed => (
-            "Check the port. For LDAP, try prefixing the hostname with ldaps://. Without TLS, passwords are sent in plain text.",
-            "Prüfen Sie den Port. Versuchen Sie bei LDAP ldaps:// vor dem Hostnamen. Ohne TLS werden Passwörter im Klartext übertragen.",
-        ),
-        FailureCause::UnknownHost => (
-            "Check the hostname. The nodes may use a different DNS server than your computer.",
-            "Prüfen Sie den Hostnamen. Die Knoten nutzen möglicherweise einen anderen DNS-Server als Ihr Computer.",
-        ),
-        FailureCause::ConnectionRefused => (
-            "Check the hostname and port, and that the service is running.",
-            "Prüfen Sie Hostname und Port und ob der Dienst läuft.",
-        ),
-        FailureCause::NoResponse => (
-            "A firewall may be blocking traffic between the nodes and the server.",
-            "Möglicherweise blockiert eine Firewall die Verbindung zwischen den Knoten und dem Server.",
-        ),
-        FailureCause::BaseDnNotFound => (
-            "Check the base DN. It should look like dc=corp,dc=example.",
-            "Prüfen Sie den Basis-DN, zum Beispiel dc=corp,dc=example.",
-        ),
-        FailureCause::DatabaseNotFound => (
-            "Check the database name, and that the account has access to it.",
-            "Prüfen Sie den Namen der Datenbank und ob das Konto darauf zugreifen darf.",
-        ),
-        FailureCause::TableNotFound => (
-            "Check the table name and the column mapping under “Columns and limits”.",
-            "Prüfen Sie den Namen der Tabelle und die Zuordnung unter „Spalten und Limits“.",
-        ),
-        FailureCause::FileNotFound => (
-            "The file must exist at this path on every node. Alternatively, import the users.",
-            "Die Datei muss auf jedem Knoten unter diesem Pfad liegen. Alternativ können Sie die Benutzer importieren.",
-        ),
-        FailureCause::PermissionDenied => (
-            "Grant read access to the account that runs Tessera.",
-            "Geben Sie dem Konto, unter dem Tessera läuft, Lesezugriff.",
-        ),
-        FailureCause::NoUsableLine => (
-            "Each line must use the /etc/passwd format: login:hash:id:…",
-            "Jede Zeile muss dem Format von /etc/passwd entsprechen: login:hash:id:…",
-        ),
-        FailureCause::Other => ("See the error message below.", "Details stehen in der folgenden Meldung."),
+        FailureCause::EncryptionRequired => msg::resolver_use_ldaps_or_enable,
+        FailureCause::AnonymousBindRefused => msg::resolver_enter_bind_dn_and,
+        FailureCause::CredentialsRefused => msg::resolver_check_account_and_password,
+        FailureCause::CertificateNameMismatch(_) => msg::resolver_certificate_contains_no_hostnames,
+        FailureCause::UnknownCertificateAuthority => msg::resolver_open_encryption_and_paste,
+        FailureCause::CertificateExpired => msg::resolver_renew_servers_certificate_if,
+        FailureCause::CertificateInvalid => msg::resolver_server_needs_own_server,
+        FailureCause::TlsFailed => msg::resolver_check_port_for_ldap,
+        FailureCause::UnknownHost => msg::resolver_check_hostname_nodes_may,
+        FailureCause::ConnectionRefused => msg::resolver_check_hostname_and_port,
+        FailureCause::NoResponse => msg::resolver_firewall_may_blocking_traffic,
+        FailureCause::BaseDnNotFound => msg::resolver_check_base_dn_should,
+        FailureCause::DatabaseNotFound => msg::resolver_check_database_name_and,
+        FailureCause::TableNotFound => msg::resolver_check_table_name_and,
+        FailureCause::FileNotFound => msg::resolver_file_must_exist_at,
+        FailureCause::PermissionDenied => msg::resolver_grant_read_access_account,
+        FailureCause::NoUsableLine => msg::resolver_each_line_must_use,
+        FailureCause::Other => msg::resolver_see_error_message_below,
     }
 }

@@ -2,8 +2,8 @@
 
 use maud::{Html, html};
 use tessera_api_http::reply::Reply;
-use tessera_api_http::say;
 use tessera_core::decision::Refusal;
+use tessera_texts::{msg, say};
 
 use super::test_result::TestResult;
 use crate::admin::context::AdminContext;
@@ -18,12 +18,7 @@ pub(crate) enum FormOutcome {
 /// down.
 pub(crate) fn saved_without_realm_reply(ctx: &AdminContext, name: &str, refusal: &Refusal) -> Reply {
     let problem = TestResult::from(refusal).render(ctx.language);
-    let title = say!(
-        ctx.language,
-        "{name} was saved but not added to a realm",
-        "{name} ist gespeichert, aber in keinem Realm"
-    );
-    let back =
-        button("main", "/manage/stores", None, ctx.language.say("Back to resolvers", "Zu den Resolvern"));
+    let title = say!(ctx.language, resolver_name_saved_but_not, name);
+    let back = button("main", "/manage/stores", None, ctx.language.say(msg::resolver_back_resolvers));
     ctx.page(&title, &html! { div.work.person { h1 { (title) } (problem) div.buttons { (back) } } }, None)
 }

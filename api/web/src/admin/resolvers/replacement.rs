@@ -3,10 +3,9 @@
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
-use tessera_api_http::say;
 use tessera_core::decide::users::resolver::{ReplaceResolver, Replacement};
+use tessera_texts::{Language, msg, say};
 
 use super::view::resolver_url;
 use crate::admin::context::AdminContext;
@@ -27,8 +26,8 @@ pub(super) async fn page(
     let request = ReplaceResolver { from: Some(old.to_owned()), to: Some(new.clone()), dry_run, force };
     let result = call.run_as_action("tools/replace_resolver", request).await?;
     let title = match dry_run {
-        true => say!(language, "Replace {old} with {new}?", "{old} durch {new} ersetzen?"),
-        false => say!(language, "{new} has replaced {old}", "{new} hat {old} ersetzt"),
+        true => say!(language, resolver_replace_old_with_new, old, new),
+        false => say!(language, resolver_new_replaced_old, new, old),
     };
     let content = html! {
         (report(language, &result))
@@ -37,13 +36,12 @@ pub(super) async fn page(
             @if result.objection().is_some() {
                 label.tick {
                     input type="checkbox" name="force" value="true" required;
-                    span { (language.say("Replace it in spite of these problems",
-                        "Trotz dieser Probleme ersetzen")) }
+                    span { (language.say(msg::resolver_replace_in_spite_these)) }
                 }
             }
-            (dialog_buttons(language, "main", "replace", language.say("Replace", "Ersetzen"), &resolver_url(old)))
+            (dialog_buttons(language, "main", "replace", language.say(msg::resolver_replace), &resolver_url(old)))
         } @else {
-            div.buttons { (button("main", &resolver_url(&new), None, language.say("Done", "Fertig"))) }
+            div.buttons { (button("main", &resolver_url(&new), None, language.say(msg::common_done))) }
         }
     };
     let form = Form { action: &resolver_url(old), csrf: &ctx.csrf }.wrap("card stack", &content);
@@ -68,28 +66,24 @@ fn report(language: Language, result: &Replacement) -> Html {
         .map(|one| format!("{} ({}: {})", one.subject, one.users, one.examples.join(", ")))
         .collect();
     let changed = [
-        (language.say("Realms", "Realms"), &realms),
-        (language.say("Applications", "Anwendungen"), &result.applications),
-        (language.say("Policies", "Richtlinien"), &result.policies),
-        (language.say("Roles", "Rollen"), &result.roles),
+        (language.say(msg::common_realms), &realms),
+        (language.say(msg::common_applications), &result.applications),
+        (language.say(msg::common_policies), &result.policies),
+        (language.say(msg::common_roles), &result.roles),
     ];
     let problems = [
-        (language.say("Token owners without a match", "Token-Besitzer ohne Entsprechung"), &logins(true)),
-        (language.say("Other users without a match", "Weitere Benutzer ohne Entsprechung"), &logins(false)),
-        (language.say("Groups without a match", "Gruppen ohne Entsprechung"), &groups),
-        (language.say("Roles that end", "Rollen, die enden"), &result.ended_roles),
-        (
-            language.say("Rules that apply to other users", "Regeln, die für andere Benutzer gelten"),
-            &differences,
-        ),
+        (language.say(msg::resolver_token_owners_without_match), &logins(true)),
+        (language.say(msg::resolver_other_users_without_match), &logins(false)),
+        (language.say(msg::resolver_groups_without_match), &groups),
+        (language.say(msg::resolver_roles_end), &result.ended_roles),
+        (language.say(msg::resolver_rules_apply_other_users), &differences),
     ];
     html! {
-        p { (say!(language, "Tokens: {0} moved, {1} left behind.", "Token: {0} verschoben, {1} bleiben zurück.", result.tokens, result.tokens_left)) }
+        p { (say!(language, resolver_tokens_tokens_moved_tokens, tokens = result.tokens, tokens_left = result.tokens_left)) }
         @for (label, names) in changed { (list("", label, names)) }
         @for (label, names) in problems { (list("problem", label, names)) }
         @if !groups.is_empty() {
-            p.problem { (language.say("A group without a match admits nobody. A policy that restricts it rejects its members, users whom the old resolver lacks, and everyone while that is down. Create the group or edit the rule.",
-                "Eine Gruppe ohne Entsprechung lässt niemanden zu. Eine Richtlinie, die sie einschränkt, lehnt ihre Mitglieder ab, ebenso im alten Resolver fehlende Benutzer und bei dessen Ausfall alle. Legen Sie die Gruppe an, oder ändern Sie die Regel.")) }
+            p.problem { (language.say(msg::resolver_group_without_match_admits)) }
         }
     }
 }

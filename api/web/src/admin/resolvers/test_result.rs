@@ -1,10 +1,9 @@
 //! Renders the result of a resolver test, and the name and realm fields.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decision::Refusal;
 use tessera_core::resolver::failure::ResolverFailure;
+use tessera_texts::{Language, msg, say};
 
 use super::view::{ResolverType, user_count};
 use super::{error_advice, fields};
@@ -63,25 +62,25 @@ pub(crate) const NEW_REALM: &str = ":new";
 
 impl NameAndRealm {
     pub(crate) fn fields(&self, language: Language) -> Html {
-        let new_realm_label = language.say("New realm", "Neuer Realm");
-        let none = language.say("None yet", "Noch keiner");
+        let new_realm_label = language.say(msg::resolver_new_realm);
+        let none = language.say(msg::common_none_yet);
         html! {
             (alert(self.problem.as_deref()))
             @if let Some(realms) = &self.realms {
                 @let known = realms.iter().map(|name| (name.as_str(), name.as_str()));
                 @let all: Vec<(&str, &str)> = known.chain([(NEW_REALM, new_realm_label), ("", none)]).collect();
                 div.pair.placement {
-                    (field("realm", language.say("Realm", "Realm"),
-                        language.say("A realm groups users who share the same login rules.", "Ein Realm fasst Benutzer mit denselben Anmelderegeln zusammen."),
+                    (field("realm", language.say(msg::common_realm),
+                        language.say(msg::resolver_realm_groups_users_who),
                         None, &dropdown("realm", &all, &self.realm)))
                     div.new-realm {
-                        (field("new_realm", language.say("Name of the new realm", "Name des neuen Realms"),
-                            language.say("For example “office”", "Zum Beispiel „office“"), None, &text("new_realm", "text", &self.new_realm)))
+                        (field("new_realm", language.say(msg::resolver_name_new_realm),
+                            language.say(msg::resolver_for_example_office), None, &text("new_realm", "text", &self.new_realm)))
                     }
                 }
             }
-            (field("name", language.say("Resolver name", "Name des Resolvers"),
-                language.say("At least four letters, digits, _ or -", "Mindestens vier Buchstaben, Ziffern, _ oder -"),
+            (field("name", language.say(msg::resolver_resolver_name),
+                language.say(msg::resolver_at_least_four_letters),
                 None, &text("name", "text", &self.name)))
         }
     }
@@ -107,23 +106,14 @@ impl TestResult {
         match self {
             Self::Failure(error) => render_failure(language, error),
             Self::PasswordRequired => error_note(
-                language.say("Enter the password again", "Passwort erneut eingeben"),
-                language.say(
-                    "The server or account has changed, so the stored password is not reused. \
-                     Enter it under “Service account”.",
-                    "Server oder Konto wurden geändert, daher wird das gespeicherte Passwort nicht \
-                     verwendet. Geben Sie es unter „Dienstkonto“ ein.",
-                ),
+                language.say(msg::resolver_enter_password_again),
+                language.say(msg::resolver_server_or_account_changed),
                 "",
             ),
             Self::Success { count: 0, .. } => Note {
                 tone: Tone::Warn,
-                title: language
-                    .say("Connected, but no users found", "Verbunden, aber keine Benutzer gefunden"),
-                text: language.say(
-                    "Check the base DN or table, the filter, and the account’s permissions.",
-                    "Prüfen Sie Basis-DN oder Tabelle, den Filter und die Berechtigungen des Kontos.",
-                ),
+                title: language.say(msg::resolver_connected_but_no_users),
+                text: language.say(msg::resolver_check_base_dn_or),
                 buttons: None,
             }
             .inline(),
@@ -132,8 +122,8 @@ impl TestResult {
                 html! {
                     (Note {
                         tone: Tone::Success,
-                        title: &say!(language, "Connected. {found} found.", "Verbunden. {found} gefunden."),
-                        text: language.say("Check that these entries look correct.", "Prüfen Sie, ob diese Einträge stimmen."),
+                        title: &say!(language, resolver_connected_found_found, found),
+                        text: language.say(msg::resolver_check_these_entries_look),
                         buttons: None,
                     }.inline())
                     (table(language, sample))
@@ -167,7 +157,7 @@ fn incomplete_result_warning(language: Language, note: &str) -> Html {
     html! {
         div.note.warn {
             (Tone::Warn.icon())
-            h3 { (language.say("Incomplete result", "Ergebnis unvollständig")) }
+            h3 { (language.say(msg::resolver_incomplete_result)) }
             p lang="en" { (note) }
         }
     }
@@ -176,11 +166,8 @@ fn incomplete_result_warning(language: Language, note: &str) -> Html {
 fn unencrypted_warning(language: Language) -> Html {
     Note {
         tone: Tone::Warn,
-        title: language.say("The connection is not encrypted", "Die Verbindung ist nicht verschlüsselt"),
-        text: language.say(
-            "User passwords are sent in plain text.",
-            "Passwörter der Benutzer werden im Klartext übertragen.",
-        ),
+        title: language.say(msg::resolver_connection_not_encrypted),
+        text: language.say(msg::resolver_user_passwords_sent_in),
         buttons: None,
     }
     .inline()
@@ -191,10 +178,10 @@ pub(crate) fn table(language: Language, sample: &[SampleUser]) -> Html {
         table.table.nodes.sample {
             thead {
                 tr {
-                    th { (language.say("Name", "Name")) }
-                    th { (language.say("Username", "Benutzername")) }
-                    th { (language.say("Email", "E-Mail")) }
-                    th { (language.say("Phone", "Telefon")) }
+                    th { (language.say(msg::common_name)) }
+                    th { (language.say(msg::common_username)) }
+                    th { (language.say(msg::common_email)) }
+                    th { (language.say(msg::resolver_phone)) }
                 }
             }
             tbody {

@@ -1,10 +1,9 @@
 //! Renders the lists of resolvers and realms.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::users::realm::RealmView;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, name_of};
+use tessera_texts::{Language, msg, say};
 
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{cancel_button, checkbox, text, url_encode};
@@ -70,31 +69,25 @@ impl ResolverType {
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
             Self::ActiveDirectory => "Active Directory",
-            Self::Directory => language.say("LDAP directory", "LDAP-Verzeichnis"),
+            Self::Directory => language.say(msg::resolver_ldap_directory),
             Self::Entra => "Microsoft Entra ID",
-            Self::Scim => language.say("SCIM server", "SCIM-Server"),
-            Self::Database => language.say("SQL database", "SQL-Datenbank"),
-            Self::File => language.say("File in passwd format", "Datei im passwd-Format"),
-            Self::Imported => language.say("Imported users", "Importierte Benutzer"),
-            Self::Administrators => language.say("Administrators", "Administratoren"),
+            Self::Scim => language.say(msg::resolver_scim_server),
+            Self::Database => language.say(msg::resolver_sql_database),
+            Self::File => language.say(msg::resolver_file_in_passwd_format),
+            Self::Imported => language.say(msg::resolver_imported_users),
+            Self::Administrators => language.say(msg::common_administrators),
         }
     }
 
     const fn hint(self, language: Language) -> &'static str {
         match self {
-            Self::ActiveDirectory => language.say("Windows domain accounts", "Konten einer Windows-Domäne"),
-            Self::Directory => {
-                language.say("OpenLDAP, FreeIPA, 389 and others", "OpenLDAP, FreeIPA, 389 und andere")
-            }
-            Self::Database => {
-                language.say("PostgreSQL, MySQL, MariaDB, SQLite", "PostgreSQL, MySQL, MariaDB, SQLite")
-            }
-            Self::Entra => language.say("Microsoft 365 accounts", "Konten von Microsoft 365"),
-            Self::Scim => language.say("Any service with a SCIM 2.0 API", "Jeder Dienst mit SCIM-2.0-API"),
-            Self::File => language.say("Must exist on every node", "Dieselbe Datei auf jedem Knoten"),
-            Self::Imported => {
-                language.say("Upload a CSV file to the cluster", "CSV-Datei in den Cluster hochladen")
-            }
+            Self::ActiveDirectory => language.say(msg::resolver_windows_domain_accounts),
+            Self::Directory => language.say(msg::resolver_openldap_freeipa_389_and),
+            Self::Database => language.say(msg::resolver_postgresql_mysql_mariadb_sqlite),
+            Self::Entra => language.say(msg::resolver_microsoft_365_accounts),
+            Self::Scim => language.say(msg::resolver_any_service_with_scim),
+            Self::File => language.say(msg::resolver_must_exist_on_every),
+            Self::Imported => language.say(msg::resolver_upload_csv_file_cluster),
             Self::Administrators => "",
         }
     }
@@ -138,8 +131,8 @@ pub(crate) fn realm_url(name: &str) -> String {
 /// Returns a label for the built-in realm and resolver, whose stored names come from LinOTP.
 fn display_name(language: Language, name: &str) -> &str {
     match name {
-        ADMIN_REALM => language.say("Administrators (built-in)", "Administratoren (integriert)"),
-        LOCAL_ADMIN_RESOLVER => language.say("Local accounts", "Lokale Konten"),
+        ADMIN_REALM => language.say(msg::resolver_administrators_built_in),
+        LOCAL_ADMIN_RESOLVER => language.say(msg::resolver_local_accounts),
         _ => name,
     }
 }
@@ -187,9 +180,9 @@ impl ResolversPage<'_> {
         html! {
             div.work.person {
                 div.head {
-                    h1 { (language.say("Resolvers", "Resolver")) }
+                    h1 { (language.say(msg::common_resolvers)) }
                     @if self.may_change && has_resolvers {
-                        (button("main", "/manage/stores/new", Some(Icon::Plus), language.say("New resolver", "Neuer Resolver")))
+                        (button("main", "/manage/stores/new", Some(Icon::Plus), language.say(msg::resolver_new_resolver)))
                     }
                 }
                 @if !has_user_realm { (self.setup_guide(language, has_resolvers)) }
@@ -203,23 +196,13 @@ impl ResolversPage<'_> {
     fn setup_guide(&self, language: Language, has_resolvers: bool) -> Html {
         let (title, text) = if has_resolvers {
             (
-                language.say("One more step: create a realm", "Ein Schritt fehlt noch: ein Realm"),
-                language.say(
-                    "A realm groups users from one or more resolvers who share the same login rules. Enter a name \
-                     and select its resolvers.",
-                    "Ein Realm fasst Benutzer aus einem oder mehreren Resolvern mit denselben Anmelderegeln \
-                     zusammen. Geben Sie einen Namen ein und wählen Sie die Resolver.",
-                ),
+                language.say(msg::resolver_one_more_step_create),
+                language.say(msg::resolver_realm_groups_users_from),
             )
         } else {
             (
-                language.say("Add your first resolver", "Ersten Resolver hinzufügen"),
-                language.say(
-                    "A resolver is where users come from, such as a directory or database. Tessera only reads from \
-                     it, and you can test the connection before saving.",
-                    "Ein Resolver ist die Quelle Ihrer Benutzer, etwa ein Verzeichnis oder eine Datenbank. Tessera \
-                     greift nur lesend zu, und Sie können die Verbindung vor dem Speichern testen.",
-                ),
+                language.say(msg::resolver_add_first_resolver),
+                language.say(msg::resolver_resolver_where_users_come),
             )
         };
         html! {
@@ -230,7 +213,7 @@ impl ResolversPage<'_> {
 
     fn list(&self, language: Language) -> Html {
         html! {
-            section aria-label=(language.say("Resolvers", "Resolver")) {
+            section aria-label=(language.say(msg::common_resolvers)) {
                 ul.card.items.stores {
                     @for resolver in self.resolvers {
                         li {
@@ -240,8 +223,8 @@ impl ResolversPage<'_> {
                                 p.soft.small { (resolver.kind.name(language)) @if !resolver.location.is_empty() { " · " (resolver.location) } }
                             }
                             p.small.soft.users-of {
-                                @if resolver.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
-                                @else { (language.say("in ", "in ")) (links(language, &resolver.realms, realm_url)) }
+                                @if resolver.realms.is_empty() { (language.say(msg::resolver_not_in_any_realm)) }
+                                @else { (language.say(msg::resolver_in)) (links(language, &resolver.realms, realm_url)) }
                             }
                             (reachability_badge(language, resolver.is_reachable))
                         }
@@ -257,7 +240,7 @@ impl ResolversPage<'_> {
                 div.head {
                     h2 { "Realms" }
                     @if self.may_change && !show_realm_form && self.user_resolvers().next().is_some() {
-                        (button("bare", "/manage/stores?ask=realm", Some(Icon::Plus), language.say("New realm…", "Neuer Realm…")))
+                        (button("bare", "/manage/stores?ask=realm", Some(Icon::Plus), language.say(msg::resolver_new_realm_dialog)))
                     }
                 }
                 ul.card.items.stores {
@@ -267,11 +250,11 @@ impl ResolversPage<'_> {
                             div {
                                 h3 { a href=(realm_url(realm.name.as_str())) { (display_name(language, realm.name.as_str())) } }
                                 @if realm.admin {
-                                    p.soft.small { (language.say("Users in this realm are administrators", "Benutzer dieses Realms sind Administratoren")) }
+                                    p.soft.small { (language.say(msg::resolver_users_in_realm_administrators)) }
                                 }
                             }
                             p.small.soft.users-of { (links(language, realm.resolvers.iter().map(name_of), resolver_url)) }
-                            @if realm.default { span.state { (language.say("Default", "Standard")) } } @else { span {} }
+                            @if realm.default { span.state { (language.say(msg::common_default)) } } @else { span {} }
                         }
                     }
                 }
@@ -283,17 +266,17 @@ impl ResolversPage<'_> {
         let submitted = self.new_realm.cloned().unwrap_or_default();
         let has_one_resolver = self.user_resolvers().count() == 1;
         let content = html! {
-            h2 { (language.say("New realm", "Neuer Realm")) }
-            (field("realm", language.say("Name", "Name"), language.say("Users can append it to their username: alice@office", "Kann an den Benutzernamen angehängt werden: alice@office"),
+            h2 { (language.say(msg::resolver_new_realm)) }
+            (field("realm", language.say(msg::common_name), language.say(msg::resolver_users_can_append_their),
                 submitted.problem.as_deref(), &text("realm", "text", &submitted.name)))
             fieldset {
-                legend.label { (language.say("Resolvers", "Resolver")) }
+                legend.label { (language.say(msg::common_resolvers)) }
                 @for resolver in self.user_resolvers() {
                     (checkbox("stores[]", &resolver.name, has_one_resolver || submitted.resolvers.contains(&resolver.name), &resolver.name))
                 }
             }
             div.buttons {
-                button.button.main name="action" value="realm" { (language.say("Create realm", "Realm anlegen")) }
+                button.button.main name="action" value="realm" { (language.say(msg::resolver_create_realm)) }
                 @if self.realms.iter().any(|realm| !realm.admin) { (cancel_button(language, "/manage/stores")) }
             }
         };
@@ -303,9 +286,9 @@ impl ResolversPage<'_> {
 
 pub(crate) fn reachability_badge(language: Language, is_reachable: bool) -> Html {
     if is_reachable {
-        StatusStyle::Healthy.badge(&language.say("Reachable", "Erreichbar"))
+        StatusStyle::Healthy.badge(&language.say(msg::common_reachable))
     } else {
-        StatusStyle::Error.badge(&language.say("Unreachable", "Nicht erreichbar"))
+        StatusStyle::Error.badge(&language.say(msg::common_unreachable))
     }
 }
 
@@ -316,18 +299,14 @@ pub(crate) fn breadcrumb_nav(language: Language) -> Html {
 pub(crate) fn type_selection_page(language: Language, kinds: &[ResolverType]) -> Html {
     html! {
         div.work.person {
-            div { (breadcrumb_nav(language)) h1 { (language.say("Choose a resolver type", "Resolver-Typ wählen")) } }
+            div { (breadcrumb_nav(language)) h1 { (language.say(msg::resolver_choose_resolver_type)) } }
             (type_picker(language, kinds))
         }
     }
 }
 
 pub(crate) fn user_count(language: Language, count: u64) -> String {
-    let number = language.number(count);
-    match count {
-        1 => language.say("1 user", "1 Benutzer").to_owned(),
-        _ => say!(language, "{number} users", "{number} Benutzer"),
-    }
+    say!(language, common_count_users, count)
 }
 
 #[cfg(test)]
@@ -343,7 +322,7 @@ mod tests {
             new_realm: None,
             csrf: "c",
         };
-        page.render(Language::English).into_string()
+        page.render(Language::En).into_string()
     }
 
     #[test]

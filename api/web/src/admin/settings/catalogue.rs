@@ -13,9 +13,8 @@ pub(crate) mod table;
 mod token_lifecycle;
 mod tokens;
 
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::settings::{Spec, TABLE, ValueType};
+use tessera_texts::{Label, Language, msg, say};
 
 use self::table::GROUPS;
 
@@ -30,8 +29,8 @@ pub(crate) enum Input {
     Lines,
     /// A write-only value.
     Secret,
-    /// The usual values, each with an English and a German label.
-    Choice(&'static [(&'static str, [&'static str; 2])]),
+    /// The usual values, each with its label.
+    Choice(&'static [(&'static str, Label)]),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -39,8 +38,8 @@ pub(crate) struct SettingSpec {
     pub(crate) key: &'static str,
     pub(crate) row: &'static Spec,
     pub(crate) input: Input,
-    names: [&'static str; 2],
-    help: [&'static str; 2],
+    names: Label,
+    help: Label,
     /// Further Markdown text for the manual's reference page; may be empty. The form does not show it.
     #[cfg_attr(not(test), expect(dead_code, reason = "a test generates the reference"))]
     details: &'static str,
@@ -51,8 +50,8 @@ pub(crate) struct Group {
     /// The section's anchor on the page.
     pub(crate) id: &'static str,
     pub(crate) settings: &'static [SettingSpec],
-    names: [&'static str; 2],
-    description: [&'static str; 2],
+    names: Label,
+    description: Label,
 }
 
 /// The key suffix shared by all challenge lifetime settings.
@@ -68,13 +67,11 @@ impl SettingSpec {
     }
 
     pub(crate) const fn name(&self, language: Language) -> &'static str {
-        let [english, german] = self.names;
-        language.say(english, german)
+        language.say(self.names)
     }
 
     pub(crate) const fn help(&self, language: Language) -> &'static str {
-        let [english, german] = self.help;
-        language.say(english, german)
+        language.say(self.help)
     }
 
     /// Returns true if `key` names this setting. In challenge lifetime keys, the token type is case-insensitive.
@@ -88,16 +85,16 @@ impl SettingSpec {
     pub(crate) fn display_value(&self, language: Language, value: &str) -> String {
         let label = self.options().iter().find(|(code, _)| *code == value);
         match label {
-            Some((_, [english, german])) => language.say(english, german),
-            None if value.is_empty() => language.say("empty", "leer"),
+            Some((_, text)) => language.say(*text),
+            None if value.is_empty() => language.say(msg::common_empty),
             None => value,
         }
         .to_owned()
     }
 
-    pub(crate) const fn options(&self) -> &'static [(&'static str, [&'static str; 2])] {
+    pub(crate) const fn options(&self) -> &'static [(&'static str, Label)] {
         match self.input {
-            Input::Switch => &[("True", ["on", "an"]), ("False", ["off", "aus"])],
+            Input::Switch => &[("True", msg::common_on), ("False", msg::common_off)],
             Input::Choice(options) => options,
             Input::Text | Input::Networks | Input::Zone | Input::Lines | Input::Secret => &[],
         }
@@ -106,34 +103,18 @@ impl SettingSpec {
     /// Returns the error message for an invalid value.
     pub(crate) fn validation_message(&self, language: Language) -> String {
         match (self.input, self.row.value_type) {
-            (_, ValueType::Number(min @ 0.., max)) if max >= u32::MAX.into() => say!(
-                language,
-                "Enter a whole number of at least {min}.",
-                "Geben Sie eine ganze Zahl ab {min} ein."
-            ),
-            (_, ValueType::Number(min @ 0.., max)) => say!(
-                language,
-                "Enter a whole number from {min} to {max}.",
-                "Geben Sie eine ganze Zahl von {min} bis {max} ein."
-            ),
-            (_, ValueType::Duration(_, u64::MAX)) => say!(
-                language,
-                "Enter a duration such as 15m or 1d 3h.",
-                "Geben Sie eine Dauer wie 15m oder 1d 3h ein."
-            ),
-            (Input::Networks, _) => say!(
-                language,
-                "Enter comma-separated IP addresses or networks, such as 10.0.0.0/8, 192.0.2.7.",
-                "Geben Sie IP-Adressen oder Netze durch Kommas getrennt ein, etwa 10.0.0.0/8, 192.0.2.7."
-            ),
-            (Input::Zone, _) => say!(
-                language,
-                "Unknown time zone. Choose a name such as Europe/Berlin, or enter an offset such as UTC+1.",
-                "Unbekannte Zeitzone. Wählen Sie einen Namen wie Europe/Berlin oder eine Angabe wie UTC+1."
-            ),
+            (_, ValueType::Number(min @ 0.., max)) if max >= u32::MAX.into() => {
+                say!(language, setting_enter_whole_number_at, min)
+            }
+            (_, ValueType::Number(min @ 0.., max)) => {
+                say!(language, setting_enter_whole_number_from, min, max)
+            }
+            (_, ValueType::Duration(_, u64::MAX)) => say!(language, setting_enter_duration_such_as),
+            (Input::Networks, _) => say!(language, setting_enter_comma_separated_ip),
+            (Input::Zone, _) => say!(language, setting_unknown_time_zone_choose),
             (_, value_type) => {
                 let expected = value_type.expected();
-                say!(language, "Enter {expected}.", "Dieser Wert ist ungültig.")
+                say!(language, setting_enter_expected, expected)
             }
         }
     }
@@ -141,13 +122,11 @@ impl SettingSpec {
 
 impl Group {
     pub(crate) const fn name(&self, language: Language) -> &'static str {
-        let [english, german] = self.names;
-        language.say(english, german)
+        language.say(self.names)
     }
 
     pub(crate) const fn description(&self, language: Language) -> &'static str {
-        let [english, german] = self.description;
-        language.say(english, german)
+        language.say(self.description)
     }
 }
 
@@ -157,7 +136,7 @@ pub(crate) fn find(key: &str) -> Option<&'static SettingSpec> {
 
 /// Labels a row of the table. A constant with an unknown key fails to compile.
 #[expect(clippy::indexing_slicing, reason = "evaluated at compile time")]
-const fn setting(key: &'static str, names: [&'static str; 2], help: [&'static str; 2]) -> SettingSpec {
+const fn setting(key: &'static str, names: Label, help: Label) -> SettingSpec {
     let mut index = 0;
     while !TABLE[index].key.eq_ignore_ascii_case(key) {
         index += 1;
@@ -174,12 +153,11 @@ const fn setting(key: &'static str, names: [&'static str; 2], help: [&'static st
 }
 
 const HASHES: Input = Input::Choice(&[
-    ("sha1", ["SHA-1 (works with all apps)", "SHA-1 (für alle Apps)"]),
-    ("sha256", ["SHA-256", "SHA-256"]),
-    ("sha512", ["SHA-512", "SHA-512"]),
+    ("sha1", msg::setting_sha_1_works_with),
+    ("sha256", msg::setting_sha_256),
+    ("sha512", msg::setting_sha_512),
 ]);
-const PIN_CHECK: Input =
-    Input::Choice(&[("0", ["on the remote server", "auf dem Remote-Server"]), ("1", ["locally", "lokal"])]);
+const PIN_CHECK: Input = Input::Choice(&[("0", msg::setting_on_remote_server), ("1", msg::setting_locally)]);
 
 #[cfg(test)]
 mod tests {
@@ -246,13 +224,10 @@ mod tests {
     }
 
     #[test]
-    fn settings_are_unique_and_translated() {
+    fn settings_are_unique() {
         let all: Vec<&SettingSpec> = GROUPS.iter().flat_map(|group| group.settings).collect();
         for spec in &all {
             assert_eq!(all.iter().filter(|other| other.matches_key(spec.key)).count(), 1, "{}", spec.key);
-            assert!(Language::ALL.iter().all(|language| !spec.name(*language).is_empty()), "{}", spec.key);
-            let [english, german] = spec.help;
-            assert_eq!(english.is_empty(), german.is_empty(), "{}", spec.key);
         }
     }
 

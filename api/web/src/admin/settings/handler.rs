@@ -11,6 +11,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
 use tessera_core::settings::masking::{Syntax, secrets};
 use tessera_core::settings::{check, find, stored_key, stored_value};
+use tessera_texts::msg;
 
 use super::catalogue::{self, Group, Input, SettingSpec, table};
 use super::undo::{SavedChange, UndoRecord};
@@ -135,9 +136,9 @@ fn custom_setting_change(call: &Call) -> Result<Option<SettingChange>, &'static 
     let is_taken = settings.entry(key).is_some() && settings.text(key) != Some(value);
     match (key, value) {
         ("", "") => Ok(None),
-        ("", _) => Err(language.say("Enter a name.", "Geben Sie einen Namen ein.")),
+        ("", _) => Err(language.say(msg::settings_enter_name)),
         _ if is_taken || catalogue::find(key).is_some() => {
-            Err(language.say("This setting already exists.", "Diese Einstellung gibt es bereits."))
+            Err(language.say(msg::settings_setting_already_exists))
         }
         _ => Ok(Some(SettingChange {
             key: key.to_owned(),

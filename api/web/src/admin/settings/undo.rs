@@ -7,12 +7,11 @@ use data_encoding::BASE64URL_NOPAD;
 use maud::Html;
 use percent_encoding::percent_decode_str;
 use tessera_api_http::call::Call;
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::configuration::Configuration;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
 use tessera_core::settings::organizations::organization_resolver;
 use tessera_core::settings::{check, stored_key};
+use tessera_texts::{Language, say};
 
 use super::view::{render_undo, saved_message};
 use super::{catalogue, value};
@@ -47,11 +46,7 @@ impl SavedChange {
         let resolver = organization_resolver(stored_key(&self.key))?;
         let (before, _) = self.values.as_ref().filter(|(_, after)| !after.is_empty())?;
         let others = configuration.settings.separated_organizations(resolver, before)?;
-        Some(say!(
-            language,
-            "Exemptions for users of {resolver} ignore the tokens of these other organizations: {others}.",
-            "Ausnahmen für Benutzer von {resolver} ignorieren die Token dieser anderen Organisationen: {others}."
-        ))
+        Some(say!(language, settings_exemptions_for_users_resolver, resolver, others))
     }
 }
 
@@ -149,7 +144,7 @@ mod tests {
     #[test]
     fn confirmation_uses_display_values() {
         let description = |steps: &[SavedChange]| {
-            UndoRecord { at: 0, changes: steps.to_vec() }.describe_change(Language::English)
+            UndoRecord { at: 0, changes: steps.to_vec() }.describe_change(Language::En)
         };
         assert_eq!(
             description(&[saved_change("PrependPin", Some(("True", "False")))]),

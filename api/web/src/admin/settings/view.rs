@@ -1,12 +1,11 @@
 //! Renders the settings page and the tabs for related pages.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::system::doctor::settings::{public_url_path, unreadable};
 use tessera_core::decision::Refusal;
 use tessera_core::settings::{ValueType, find, has_path, nearest_key, needs_plaintext};
 use tessera_core::time::time_zone::Zone;
+use tessera_texts::{Language, msg, say};
 
 use super::catalogue::{self, Group, Input, SettingSpec};
 use crate::admin::forms::{Control, Editor, Field};
@@ -43,13 +42,13 @@ impl Tab {
 
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
-            Self::Settings => language.say("Settings", "Einstellungen"),
+            Self::Settings => language.say(msg::common_settings),
             Self::Branding => "Branding",
-            Self::History => language.say("History", "Verlauf"),
-            Self::Administrators => language.say("Administrators", "Administratoren"),
-            Self::Keys => language.say("API keys", "API-Schlüssel"),
-            Self::Subscription => language.say("Subscription", "Subskription"),
-            Self::Doctor => language.say("Doctor", "Diagnose"),
+            Self::History => language.say(msg::settings_history),
+            Self::Administrators => language.say(msg::common_administrators),
+            Self::Keys => language.say(msg::settings_api_keys),
+            Self::Subscription => language.say(msg::settings_subscription),
+            Self::Doctor => language.say(msg::settings_doctor),
         }
     }
 
@@ -112,7 +111,7 @@ fn field_name(key: &str) -> String {
 
 impl SettingsPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Html {
-        let hint = language.say("Search settings", "Einstellungen durchsuchen");
+        let hint = language.say(msg::settings_search_settings);
         let has_focus = self.problems().is_empty() && self.may_write;
         html! {
             div.work.person.settings {
@@ -126,7 +125,7 @@ impl SettingsPage<'_> {
                     (self.table_of_contents(language))
                 }
                 p.small {
-                    a href=(Tab::Subscription.url()) { (language.say("Subscription from a LinOTP installation", "Subskription aus einer LinOTP-Installation")) }
+                    a href=(Tab::Subscription.url()) { (language.say(msg::settings_subscription_from_linotp_installation)) }
                 }
             }
         }
@@ -155,15 +154,12 @@ impl SettingsPage<'_> {
             @for key in &problems {
                 a href={ "#" (url_encode(key)) } { (catalogue::find(key).map_or(*key, |spec| spec.name(language))) }
             }
-            @if self.new_setting_error.is_some() { a href="#new" { (language.say("New setting", "Neue Einstellung")) } }
+            @if self.new_setting_error.is_some() { a href="#new" { (language.say(msg::settings_new_setting)) } }
         };
         let note = Note {
             tone: Tone::Error,
-            title: language.say("Your changes were not saved", "Ihre Änderungen wurden nicht gespeichert"),
-            text: language.say(
-                "Fix these fields and save again:",
-                "Korrigieren Sie diese Felder und speichern Sie erneut:",
-            ),
+            title: language.say(msg::settings_changes_not_saved),
+            text: language.say(msg::settings_fix_these_fields_and),
             buttons: Some(links),
         };
         html! { div role="alert" { (note.inline()) } }
@@ -187,8 +183,8 @@ impl SettingsPage<'_> {
         let hits = self.matching_keys();
         html! {
             @if self.query.is_empty() {} @else if hits.is_empty() {
-                p.soft { (language.say("No matching settings. For per-user or per-realm options, see ", "Keine Treffer. Optionen je Benutzer oder Realm finden Sie unter "))
-                    a href="/manage/policies" { (language.say("policies", "Richtlinien")) } "." }
+                p.soft { (language.say(msg::settings_no_matching_settings_for))
+                    a href="/manage/policies" { (language.say(msg::settings_policies)) } "." }
             } @else {
                 ul.card.lines.hits {
                     @for key in hits {
@@ -207,9 +203,9 @@ impl SettingsPage<'_> {
 
     fn table_of_contents(&self, language: Language) -> Html {
         html! {
-            nav.contents aria-label=(language.say("On this page", "Auf dieser Seite")) {
+            nav.contents aria-label=(language.say(msg::settings_on_page)) {
                 @for (group, _) in self.groups { a href={ "#" (group.id) } { (group.name(language)) } }
-                a href="#others" { (language.say("Other settings", "Weitere")) }
+                a href="#others" { (language.say(msg::settings_other_settings)) }
             }
         }
     }
@@ -222,7 +218,7 @@ impl SettingsPage<'_> {
                         h2 { (group.name(language)) }
                         @if !group.description(language).is_empty() { p.soft { (group.description(language)) } }
                         @if group.id == "time" {
-                            p.soft { (say!(language, "The current time in this zone is {0}.", "Aktuelle Uhrzeit in dieser Zone: {0}.", self.local_time)) }
+                            p.soft { (say!(language, settings_current_time_in_zone, local_time = self.local_time)) }
                         }
                         @for row in rows { (row.render(self.editor)) }
                     }
@@ -231,10 +227,9 @@ impl SettingsPage<'_> {
             }
             @if self.may_write {
                 div.save {
-                    button.button.main name="action" value="save" { (language.say("Save", "Speichern")) }
+                    button.button.main name="action" value="save" { (language.say(msg::common_save)) }
                     span.soft.small {
-                        (language.say("Only changed fields are saved. An empty field means the default, unless its description says otherwise.",
-                            "Nur geänderte Felder werden gespeichert. Ein leeres Feld bedeutet den Standard, sofern nicht anders beschrieben."))
+                        (language.say(msg::settings_only_changed_fields_saved))
                     }
                 }
             }
@@ -245,21 +240,20 @@ impl SettingsPage<'_> {
         let input = |name, problem| self.editor.input(&Field::new(name, "", Control::Text), problem);
         html! {
             section #others {
-                h2 { (language.say("Other settings", "Weitere")) }
+                h2 { (language.say(msg::settings_other_settings)) }
                 p.soft {
-                    (language.say("Rarely used settings and custom keys, such as those set by your scripts.",
-                        "Selten genutzte und eigene Einstellungen, etwa aus Ihren Skripten."))
+                    (language.say(msg::settings_rarely_used_settings_and))
                 }
                 @for setting in self.custom_settings { (setting.render(self.editor)) }
                 @if self.may_write {
                     div.setting #new {
                         div {
-                            label for="new-key" { (language.say("New setting name", "Name der neuen Einstellung")) }
+                            label for="new-key" { (language.say(msg::settings_new_setting_name)) }
                             (input("new-key", self.new_setting_error))
                             @if let Some(problem) = self.new_setting_error { p.problem #new-key-problem { (problem) } }
                         }
                         div {
-                            label for="new-value" { (language.say("Value", "Wert")) }
+                            label for="new-value" { (language.say(msg::settings_value)) }
                             (input("new-value", None))
                         }
                     }
@@ -284,20 +278,14 @@ fn stored_value_warning(language: Language, key: &str, stored: Option<&str>) -> 
             Some(language.localize(&unreadable(key, row.effective(stored).as_deref()).message).to_owned())
         }
         Some(_) => None,
-        None => nearest_key(key).map(|known| {
-            say!(
-                language,
-                "Tessera does not use this key. Did you mean {known}?",
-                "Tessera verwendet diesen Namen nicht. Meinten Sie {known}?"
-            )
-        }),
+        None => nearest_key(key).map(|known| say!(language, settings_tessera_does_not_use, known)),
     };
     html! { @if let Some(warning) = warning { p.problem { (warning) } } }
 }
 
 fn removal_checkbox(editor: &Editor, key: &str) -> Html {
     editor.input(
-        &Field::new(&format!("drop:{key}"), editor.language.say("Remove", "Entfernen"), Control::Checkbox),
+        &Field::new(&format!("drop:{key}"), editor.language.say(msg::common_remove_label), Control::Checkbox),
         None,
     )
 }
@@ -310,7 +298,7 @@ fn original_input(editor: &Editor, key: &str, stored: &str) -> Html {
 }
 
 const fn secret_placeholder(language: Language, is_stored: bool) -> &'static str {
-    if is_stored { language.say("stored; type to replace", "gespeichert; zum Ändern eingeben") } else { "" }
+    if is_stored { language.say(msg::settings_stored_type_replace) } else { "" }
 }
 
 impl Row {
@@ -337,8 +325,8 @@ impl Row {
                         (removal_checkbox(editor, &self.key))
                     } @else if spec.input != Input::Secret && self.has_default {
                         span.soft.small {
-                            @if self.is_changed { b { (language.say("Changed.", "Geändert.")) } " " }
-                            (language.say("Default: ", "Standard: ")) (default)
+                            @if self.is_changed { b { (language.say(msg::settings_changed)) } " " }
+                            (language.say(msg::settings_default)) (default)
                         }
                     }
                 }
@@ -348,11 +336,7 @@ impl Row {
     }
 
     fn field<'a>(&self, language: Language, name: &'a str) -> Field<'a> {
-        let options = self
-            .spec
-            .options()
-            .iter()
-            .map(|(value, [english, german])| (*value, language.say(english, german)));
+        let options = self.spec.options().iter().map(|(value, text)| (*value, language.say(*text)));
         // An empty value that is not offered must not turn into the first option.
         let is_unlisted = self.value.is_empty() && options.clone().all(|(value, _)| !value.is_empty());
         let options = options.chain(is_unlisted.then_some(("", "")));
@@ -368,7 +352,7 @@ impl Row {
         Field {
             placeholder: secret_placeholder(language, self.has_secret),
             suggestions: if self.spec.input == Input::Zone { "zones" } else { "" },
-            ..Field::new(name, language.say("On", "An"), control)
+            ..Field::new(name, language.say(msg::settings_on), control)
                 .value(&self.value)
                 .help(self.spec.help(language))
         }
@@ -405,16 +389,12 @@ impl CustomSetting {
 pub(crate) fn saved_message(language: Language, changes: &[(&str, Option<(String, String)>)]) -> String {
     match changes {
         [(name, Some((before, after)))] => {
-            say!(
-                language,
-                "{name}: changed from {before} to {after}",
-                "{name}: jetzt {after}, vorher {before}"
-            )
+            say!(language, settings_name_changed_from_before, name, before, after)
         }
-        [(name, None)] => say!(language, "{name}: saved", "{name}: gespeichert"),
+        [(name, None)] => say!(language, settings_name_saved, name),
         several => {
             let names: Vec<&str> = several.iter().map(|(name, _)| *name).collect();
-            say!(language, "Saved: {0}", "Gespeichert: {0}", names.join(" · "))
+            say!(language, settings_saved_names, names = names.join(" · "))
         }
     }
 }
@@ -422,7 +402,7 @@ pub(crate) fn saved_message(language: Language, changes: &[(&str, Option<(String
 pub(crate) fn render_undo(language: Language, csrf: &str, saved: &str) -> Html {
     let content = html! {
         (hidden_input("saved", saved))
-        button.button.bare name="action" value="undo" { (language.say("Undo", "Rückgängig")) }
+        button.button.bare name="action" value="undo" { (language.say(msg::common_undo_label)) }
     };
     Form { action: Tab::Settings.url(), csrf }.wrap("", &content)
 }

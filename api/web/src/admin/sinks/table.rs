@@ -1,19 +1,18 @@
 //! The fields of an event sink, which are named after the parameters of `/system/setSink`.
 
-use tessera_api_http::language::Language;
 use tessera_core::decide::system::sinks::{DEFAULT_BATCH_SIZE, SinkStatus};
 use tessera_core::record::{SinkSecret, SinkV1};
 use tessera_core::user::RealmName;
+use tessera_texts::{Language, msg};
 
 use crate::admin::forms::Control::{Checkbox, Choice, Lines, Number, Secret, SecretLines, Text};
 use crate::admin::forms::{Field, Group};
 
 pub(super) fn table(language: Language, stored: Option<&SinkStatus>) -> Vec<Group<'static>> {
-    let (say, sink) = (|english, german| language.say(english, german), stored.map(|stored| &*stored.sink));
+    let (say, sink) = (|text| language.say(text), stored.map(|stored| &*stored.sink));
     let name = match stored {
         Some(stored) => Field::hidden("name", stored.name.as_str()),
-        None => Field::new("name", "Name", Text)
-            .help(say("A name without spaces, such as siem.", "Ein Name ohne Leerzeichen, etwa siem.")),
+        None => Field::new("name", "Name", Text).help(say(msg::sink_name_without_spaces_such)),
     };
     let formats = vec![("json", "JSON"), ("cef", "CEF (Syslog)"), ("splunk", "Splunk HTTP Event Collector")];
     let realms =
@@ -25,58 +24,48 @@ pub(super) fn table(language: Language, stored: Option<&SinkStatus>) -> Vec<Grou
             .main()
             .help("Syslog: tls://siem.example.com:6514, tcp://… Webhook: https://…"),
         Field::new("format", "Format", Choice(formats)).values(sink.map(|sink| sink.format.name())).main(),
-        Field::new("types", say("Event types", "Ereignistypen"), Text)
+        Field::new("types", say(msg::sink_event_types), Text)
             .values(sink.map(|sink| sink.filter.types.join(", ")))
-            .help(say(
-                "Leave empty for all. Example: login.*, token.*, !login.success",
-                "Leer lassen für alle. Beispiel: login.*, token.*, !login.success",
-            )),
-        Field::new("realms", "Realms", Text).values(sink.map(realms)).help(say(
-            "Leave empty for all events, including those without a realm.",
-            "Leer lassen für alle Ereignisse, auch solche ohne Realm.",
-        )),
+            .help(say(msg::sink_leave_empty_for_all)),
+        Field::new("realms", "Realms", Text)
+            .values(sink.map(realms))
+            .help(say(msg::sink_leave_empty_for_all_events)),
     ];
-    let batch_size = Field::new("batch_size", say("Events per request", "Ereignisse pro Anfrage"), Number)
+    let batch_size = Field::new("batch_size", say(msg::sink_events_per_request), Number)
         .value(sink.map_or(DEFAULT_BATCH_SIZE, |sink| sink.batch_size).to_string())
         .help("1–1000");
     let secrets = [SinkSecret::Signing, SinkSecret::Authorization, SinkSecret::Proxy];
     let webhook = secrets.into_iter().flat_map(|kind| secret(language, sink, kind)).chain([batch_size]);
-    let ca = Field::new("ca_certificate", say("CA certificate", "CA-Zertifikat"), Lines)
+    let ca = Field::new("ca_certificate", say(msg::common_ca_certificate), Lines)
         .values(sink.and_then(|sink| sink.ca_certificate.as_deref()))
-        .help(say(
-            "In PEM format. Leave empty to trust the system’s CAs.",
-            "Im PEM-Format. Leer lassen, um den CAs des Systems zu vertrauen.",
-        ));
+        .help(say(msg::sink_in_pem_format_leave));
     let tls = [ca].into_iter().chain(secret(language, sink, SinkSecret::ClientCertificate));
-    let enabled = say("Deliver events (clear to pause)", "Ereignisse zustellen (zum Pausieren abwählen)");
+    let enabled = say(msg::sink_deliver_events_clear_pause);
     vec![
         Group::new(main),
         syslog(language, sink),
-        Group::new(webhook).collapsible(say("Webhook options", "Webhook-Optionen"), false),
-        Group::new(tls).collapsible(say("TLS certificates", "TLS-Zertifikate"), false),
+        Group::new(webhook).collapsible(say(msg::sink_webhook_options), false),
+        Group::new(tls).collapsible(say(msg::sink_tls_certificates), false),
         Group::new([Field::new("enabled", enabled, Checkbox).on(sink.is_none_or(|sink| sink.is_enabled))]),
     ]
 }
 
 fn syslog(language: Language, sink: Option<&SinkV1>) -> Group<'static> {
-    let say = |english, german| language.say(english, german);
+    let say = |text| language.say(text);
     let framings = vec![
-        ("auto", say("Automatic", "Automatisch")),
-        ("octet-counting", say("Length prefix (octet counting)", "Längenangabe (Octet Counting)")),
-        ("newline", say("One message per line", "Eine Nachricht pro Zeile")),
-        ("bsd", say("Lines with a BSD header", "Zeilen mit BSD-Header")),
+        ("auto", say(msg::sink_automatic)),
+        ("octet-counting", say(msg::sink_length_prefix_octet_counting)),
+        ("newline", say(msg::sink_one_message_per_line)),
+        ("bsd", say(msg::sink_lines_with_bsd_header)),
     ];
-    let strict = say(
-        "Strict confirmation (behind a proxy or load balancer)",
-        "Strenge Zustellprüfung (hinter Proxy oder Load Balancer)",
-    );
+    let strict = say(msg::sink_strict_confirmation_behind_proxy);
     let fields = [
         Field::new("framing", "Framing", Choice(framings))
             .value(sink.map_or("auto", |sink| sink.syslog.framing.name())),
         Field::new("strict_confirmation", strict, Checkbox)
             .on(sink.is_some_and(|sink| sink.syslog.is_strict)),
     ];
-    Group::new(fields).collapsible(say("Syslog options", "Syslog-Optionen"), false)
+    Group::new(fields).collapsible(say(msg::sink_syslog_options), false)
 }
 
 /// Returns the name of the checkbox that removes a stored secret.
@@ -90,30 +79,25 @@ pub(super) const fn clear_parameter(kind: SinkSecret) -> &'static str {
 }
 
 fn secret(language: Language, sink: Option<&SinkV1>, kind: SinkSecret) -> Vec<Field<'static>> {
-    let say = |english, german| language.say(english, german);
+    let say = |text| language.say(text);
     let (label, help, clear) = match kind {
         SinkSecret::Signing => (
-            say("Signing secret", "Signatur-Secret"),
-            say("Leave empty to generate one.", "Leer lassen, um eines zu erzeugen."),
-            say("Clear the secret and generate a new one", "Secret löschen und ein neues erzeugen"),
+            say(msg::sink_signing_secret),
+            say(msg::common_leave_empty_generate_one),
+            say(msg::sink_clear_secret_and_generate),
         ),
         SinkSecret::Authorization => (
-            say("Authorization header", "Authorization-Header"),
-            say("Optional, such as Bearer followed by a token.", "Optional, etwa Bearer und ein Token."),
-            say("Clear the stored header", "Gespeicherten Header löschen"),
+            say(msg::sink_authorization_header),
+            say(msg::sink_optional_such_as_bearer),
+            say(msg::sink_clear_stored_header),
         ),
-        SinkSecret::Proxy => (
-            "Proxy",
-            say(
-                "Optional, such as http://proxy.example.com:3128.",
-                "Optional, etwa http://proxy.example.com:3128.",
-            ),
-            say("Clear the stored proxy", "Gespeicherten Proxy löschen"),
-        ),
+        SinkSecret::Proxy => {
+            ("Proxy", say(msg::sink_optional_such_as_http), say(msg::sink_clear_stored_proxy))
+        }
         SinkSecret::ClientCertificate => (
-            say("Client certificate and key", "Client-Zertifikat und Schlüssel"),
-            say("Optional, in PEM format.", "Optional, im PEM-Format."),
-            say("Clear the stored certificate", "Gespeichertes Zertifikat löschen"),
+            say(msg::common_client_certificate_and_key),
+            say(msg::sink_optional_in_pem_format),
+            say(msg::sink_clear_stored_certificate),
         ),
     };
     let field = Field::new(
@@ -124,9 +108,6 @@ fn secret(language: Language, sink: Option<&SinkV1>, kind: SinkSecret) -> Vec<Fi
     if !sink.is_some_and(|sink| sink.secrets.contains_key(&kind)) {
         return vec![field.help(help)];
     }
-    let keep = say(
-        "Leave empty to keep the stored value, unless you change the URL, CA or proxy.",
-        "Leer lassen, um den gespeicherten Wert zu behalten, sofern URL, CA und Proxy gleich bleiben.",
-    );
+    let keep = say(msg::sink_leave_empty_keep_stored);
     vec![field.help(keep), Field::new(clear_parameter(kind), clear, Checkbox).on(false)]
 }

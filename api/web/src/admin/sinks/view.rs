@@ -1,10 +1,9 @@
 //! Renders event sinks: syslog servers and webhooks.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::sinks::TestOutcome;
 use tessera_core::decide::system::sinks::SinkStatus;
+use tessera_texts::{Language, msg, say};
 
 use super::table::table;
 use crate::admin::forms::Editor;
@@ -44,7 +43,7 @@ impl SinksPage<'_> {
                 div.head {
                     h1 { (Section::Sinks.name(language)) }
                     @if self.may_write && !has_form {
-                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say("New event sink", "Neues Ereignisziel")))
+                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say(msg::sink_new_event_sink)))
                     }
                 }
                 (self.render_dialog(language))
@@ -52,9 +51,8 @@ impl SinksPage<'_> {
                     ul.card.items.lines { @for sink in self.sinks { (self.row(language, sink)) } }
                 } @else if !has_form {
                     div.empty {
-                        h2 { (language.say("No event sinks yet", "Noch keine Ereignisziele")) }
-                        p.soft { (language.say("Send logins and changes to your SIEM by syslog or webhook.",
-                            "Senden Sie Anmeldungen und Änderungen per Syslog oder Webhook an Ihr SIEM.")) }
+                        h2 { (language.say(msg::sink_no_event_sinks_yet)) }
+                        p.soft { (language.say(msg::sink_send_logins_and_changes)) }
                     }
                 }
             }
@@ -69,16 +67,16 @@ impl SinksPage<'_> {
         let dialog_url = |ask| dialog_url(ask, name.as_str());
         let is_syslog = framing_in_use.is_some();
         let (style, status) = match (sink.is_enabled, &cursor.failure) {
-            (false, _) => (StatusStyle::Off, language.say("Paused", "Pausiert")),
-            (true, Some(_)) => (StatusStyle::Error, language.say("Failing", "Gestört")),
-            (true, None) if is_syslog => (StatusStyle::New, language.say("Unconfirmed", "Unbestätigt")),
-            (true, None) => (StatusStyle::Healthy, language.say("Active", "Aktiv")),
+            (false, _) => (StatusStyle::Off, language.say(msg::sink_paused)),
+            (true, Some(_)) => (StatusStyle::Error, language.say(msg::sink_failing)),
+            (true, None) if is_syslog => (StatusStyle::New, language.say(msg::sink_unconfirmed)),
+            (true, None) => (StatusStyle::Healthy, language.say(msg::sink_active)),
         };
         let buttons = html! {
             input type="hidden" name="name" value=(name.as_str());
-            button.button name="action" value="try" { (language.say("Test", "Testen")) }
-            (button("", &dialog_url("edit"), None, language.say("Edit…", "Bearbeiten…")))
-            (button("stop", &dialog_url("remove"), None, language.say("Remove…", "Entfernen…")))
+            button.button name="action" value="try" { (language.say(msg::common_test)) }
+            (button("", &dialog_url("edit"), None, language.say(msg::common_edit)))
+            (button("stop", &dialog_url("remove"), None, language.say(msg::common_remove)))
         };
         html! {
             li {
@@ -88,10 +86,10 @@ impl SinksPage<'_> {
                     p.soft {
                         (&*sink.url) " · " (sink.format.name().to_uppercase())
                         @if let Some(framing) = framing_in_use { " · Framing " (framing.name()) }
-                        @if sink.syslog.is_strict { " · " (language.say("Strict confirmation", "Strenge Zustellprüfung")) }
+                        @if sink.syslog.is_strict { " · " (language.say(msg::sink_strict_confirmation)) }
                         @if !sink.filter.types.is_empty() { " · " (sink.filter.types.join(", ")) }
                         @for realm in &sink.filter.realms { " · Realm " (realm.as_str()) }
-                        @if *lag > 0 { " · " (say!(language, "{lag} waiting", "{lag} ausstehend")) }
+                        @if *lag > 0 { " · " (say!(language, sink_lag_waiting, lag)) }
                     }
                     @if let Some(failure) = cursor.failure.as_ref().filter(|_| sink.is_enabled) {
                         p.problem lang="en" { (&*failure.message) }
@@ -106,27 +104,26 @@ impl SinksPage<'_> {
     }
 
     fn render_dialog(&self, language: Language) -> Html {
-        let (editor, say) = (self.editor, |english, german| language.say(english, german));
+        let (editor, say) = (self.editor, |text| language.say(text));
         let content = match self.dialog {
             Dialog::Closed => {
-                return editor.alert(say("The action failed", "Die Aktion ist fehlgeschlagen"), &[], PAGE);
+                return editor.alert(say(msg::common_action_failed), &[], PAGE);
             }
             Dialog::Tested { name, ref outcome } => return self.test_result(language, name, outcome),
             Dialog::Edit(stored) => {
                 let (table, name) = (table(language, stored), stored.map(|stored| stored.name.as_str()));
                 html! {
-                    h2 { (name.unwrap_or(say("New event sink", "Neues Ereignisziel"))) }
+                    h2 { (name.unwrap_or(say(msg::sink_new_event_sink))) }
                     (editor.not_saved(&table, &dialog_url("edit", name.unwrap_or_default())))
                     (editor.fields(&table))
-                    (dialog_buttons(language, "main", if name.is_some() { "save" } else { "create" }, say("Save", "Speichern"), PAGE))
+                    (dialog_buttons(language, "main", if name.is_some() { "save" } else { "create" }, say(msg::common_save), PAGE))
                 }
             }
             Dialog::Remove(name) => html! {
-                h2 { (say!(language, "Remove {name}?", "{name} entfernen?")) }
-                p.soft { (say("Waiting events will not be delivered. To keep them, pause the sink instead.",
-                    "Ausstehende Ereignisse werden nicht mehr zugestellt. Pausieren Sie das Ziel, um sie zu behalten.")) }
+                h2 { (say!(language, common_remove_name, name)) }
+                p.soft { (say(msg::sink_waiting_events_will_not)) }
                 (hidden_input("name", name))
-                (dialog_buttons(language, "stop", "remove", say("Remove", "Entfernen"), PAGE))
+                (dialog_buttons(language, "stop", "remove", say(msg::common_remove_label), PAGE))
             },
         };
         editor.form(PAGE, "question card ask", &content)
@@ -137,31 +134,17 @@ impl SinksPage<'_> {
         let (tone, title, text) = match outcome {
             TestOutcome::Acknowledged => (
                 Tone::Success,
-                say!(
-                    language,
-                    "{node} delivered a test event to {name}",
-                    "{node} hat ein Testereignis an {name} zugestellt"
-                ),
-                language.say("Its type is sink.test.", "Es hat den Typ sink.test."),
+                say!(language, sink_node_delivered_test_event, node, name),
+                language.say(msg::sink_type_sink_test),
             ),
             TestOutcome::Unconfirmed { is_strict } => (
                 Tone::Info,
-                say!(
-                    language,
-                    "{node} sent a test event to {name}, unconfirmed: search the receiver for sink.test",
-                    "{node} hat ein Testereignis an {name} gesendet, unbestätigt: Suchen Sie beim Empfänger nach sink.test"
-                ),
+                say!(language, sink_node_sent_test_event, node, name),
                 unconfirmed_advice(language, *is_strict),
             ),
-            TestOutcome::Failed(error) => (
-                Tone::Warn,
-                say!(
-                    language,
-                    "{node} failed to deliver a test event to {name}",
-                    "{node} konnte kein Testereignis an {name} zustellen"
-                ),
-                error.as_str(),
-            ),
+            TestOutcome::Failed(error) => {
+                (Tone::Warn, say!(language, sink_node_failed_deliver_test, node, name), error.as_str())
+            }
         };
         Note { tone, title: &title, text, buttons: None }.inline()
     }
@@ -173,32 +156,22 @@ fn dialog_url(ask: &str, name: &str) -> String {
 
 const fn unconfirmed_advice(language: Language, is_strict: bool) -> &'static str {
     if is_strict {
-        language.say(
-            "Most outages behind a proxy are detected, but only a webhook acknowledges events.",
-            "Die meisten Ausfälle hinter einem Proxy werden erkannt, aber nur ein Webhook bestätigt Ereignisse.",
-        )
+        language.say(msg::sink_most_outages_behind_proxy)
     } else {
-        language.say(
-            "Syslog has no acknowledgements. Behind a proxy or load balancer, turn on strict confirmation, or an outage can lose events.",
-            "Syslog kennt keine Bestätigungen. Aktivieren Sie hinter einem Proxy oder Load Balancer die strenge Zustellprüfung, sonst können bei einem Ausfall Ereignisse verloren gehen.",
-        )
+        language.say(msg::sink_syslog_no_acknowledgements_behind)
     }
 }
 
 /// Renders a newly generated signing secret. This is the only time that the secret is shown.
 pub(super) fn new_secret_page(language: Language, name: &str, secret: &str) -> Html {
-    let title = &say!(language, "Signing secret for {name}", "Signatur-Secret für {name}");
-    let text = language.say(
-        "Copy it now. It will not be shown again.",
-        "Kopieren Sie es jetzt. Es wird nicht erneut angezeigt.",
-    );
+    let title = &say!(language, sink_signing_secret_for_name, name);
+    let text = language.say(msg::sink_copy_now_will_not);
     html! {
         div.work.person.settings {
             (Note { tone: Tone::Success, title, text, buttons: None }.banner())
             (copyable_secret(language, secret))
-            p.soft { (language.say("The receiver verifies requests with this secret and a Standard Webhooks library.",
-                "Der Empfänger prüft Anfragen mit diesem Secret und einer Standard-Webhooks-Bibliothek.")) }
-            p { (button("main", PAGE, None, language.say("Done", "Fertig"))) }
+            p.soft { (language.say(msg::sink_receiver_verifies_requests_with)) }
+            p { (button("main", PAGE, None, language.say(msg::common_done))) }
         }
     }
 }

@@ -1,12 +1,11 @@
 //! Renders the subscription's licensee, usage and expiry. No feature depends on a subscription.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::configuration::subscription_file::Volume;
 use tessera_core::decide::system::subscription::Subscription;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::settings::view::Tab;
 use crate::components::form::{alert, dialog_buttons};
@@ -42,8 +41,8 @@ impl SubscriptionPage<'_> {
 
     fn render_upload_form(&self, language: Language) -> Html {
         let title = match self.subscription {
-            Some(_) => language.say("Replace the subscription", "Subskription ersetzen"),
-            None => language.say("Install a subscription", "Datei einspielen"),
+            Some(_) => language.say(msg::subscription_replace_subscription),
+            None => language.say(msg::subscription_install_subscription),
         };
         html! {
             section {
@@ -52,14 +51,14 @@ impl SubscriptionPage<'_> {
                     h2 { (title) }
                     (alert(self.problem))
                     div.field {
-                        label for="license" { (language.say("Subscription file", "Subskriptionsdatei")) }
+                        label for="license" { (language.say(msg::subscription_subscription_file)) }
                         input.input type="file" name="license" id="license" accept=".pem,.txt,.lic" aria-describedby="license-help";
-                        span.help #license-help { (language.say("The text file that came with your subscription.", "Die Textdatei, die Sie mit Ihrer Subskription erhalten haben.")) }
+                        span.help #license-help { (language.say(msg::subscription_text_file_came_with)) }
                     }
                     div.buttons {
-                        button.button name="action" value="install" { (language.say("Install", "Einspielen")) }
+                        button.button name="action" value="install" { (language.say(msg::subscription_install)) }
                         @if self.subscription.is_some() && !self.confirm_removal {
-                            (button("stop", &format!("{PAGE}?ask=remove"), None, language.say("Remove the subscription…", "Subskription entfernen…")))
+                            (button("stop", &format!("{PAGE}?ask=remove"), None, language.say(msg::subscription_remove_subscription)))
                         }
                     }
                 }
@@ -69,10 +68,9 @@ impl SubscriptionPage<'_> {
 
     fn removal_dialog(&self, language: Language) -> Html {
         let content = html! {
-            h2 { (language.say("Remove the subscription?", "Subskription entfernen?")) }
-            p.soft { (language.say("No features are affected. To reinstall the subscription, you will need the file.",
-                "Alle Funktionen bleiben verfügbar. Um die Subskription erneut einzuspielen, brauchen Sie die Datei.")) }
-            (dialog_buttons(language, "stop", "remove", language.say("Remove", "Entfernen"), PAGE))
+            h2 { (language.say(msg::subscription_remove_subscription_sentence)) }
+            p.soft { (language.say(msg::subscription_no_features_affected_reinstall)) }
+            (dialog_buttons(language, "stop", "remove", language.say(msg::common_remove_label), PAGE))
         };
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
     }
@@ -81,12 +79,8 @@ impl SubscriptionPage<'_> {
 fn empty_state(language: Language) -> Html {
     let note = Note {
         tone: Tone::Success,
-        title: language.say("No subscription required", "Keine Subskription erforderlich"),
-        text: language.say(
-            "All features work without one. If you have a LinOTP subscription, you can track its usage here.",
-            "Alle Funktionen sind frei verfügbar. Wenn Sie eine LinOTP-Subskription haben, sehen Sie hier \
-             deren Nutzung.",
-        ),
+        title: language.say(msg::subscription_no_subscription_required),
+        text: language.say(msg::subscription_all_features_work_without),
         buttons: None,
     };
     note.banner()
@@ -94,20 +88,17 @@ fn empty_state(language: Language) -> Html {
 
 fn details(language: Language, subscription: &Subscription, now: UnixMillis) -> Html {
     let usage = subscription.volume_usage.map(|usage| usage_text(language, usage));
-    let impact = language.say(
-        "Logins and enrollment are not affected.",
-        "Anmeldungen und das Ausrollen von Token sind weiterhin möglich.",
-    );
+    let impact = language.say(msg::subscription_logins_and_enrollment_not);
     let note = match &subscription.problem {
         Some(problem) => Note {
             tone: Tone::Warn,
-            title: language.say("The subscription is not valid", "Die Subskription ist nicht gültig"),
-            text: &say!(language, "Reason: {problem}. {impact}", "Grund: {problem}. {impact}"),
+            title: language.say(msg::subscription_subscription_not_valid),
+            text: &say!(language, subscription_reason_problem_impact, problem, impact),
             buttons: None,
         },
         None => Note {
             tone: Tone::Success,
-            title: language.say("The subscription is valid", "Die Subskription ist gültig"),
+            title: language.say(msg::subscription_subscription_valid),
             text: usage.as_deref().unwrap_or_default(),
             buttons: None,
         },
@@ -115,13 +106,13 @@ fn details(language: Language, subscription: &Subscription, now: UnixMillis) -> 
     html! {
         (note.banner())
         dl.facts {
-            dt { (language.say("Licensee", "Lizenznehmer")) } dd { (subscription.license.get("licensee").unwrap_or("–")) }
-            @if let Some(usage) = &usage { dt { (language.say("Usage", "Nutzung")) } dd { (usage) } }
-            dt { (language.say("Expires", "Endet")) }
-            dd { @match subscription.last_day { Some(ends) => { (localize(&Zone::default(), now, ends).render_short(language)) } None => { (language.say("never", "nie")) } } }
+            dt { (language.say(msg::subscription_licensee)) } dd { (subscription.license.get("licensee").unwrap_or("–")) }
+            @if let Some(usage) = &usage { dt { (language.say(msg::subscription_usage)) } dd { (usage) } }
+            dt { (language.say(msg::subscription_expires)) }
+            dd { @match subscription.last_day { Some(ends) => { (localize(&Zone::default(), now, ends).render_short(language)) } None => { (language.say(msg::subscription_never)) } } }
         }
         details {
-            summary { (language.say("File contents", "Inhalt der Datei")) }
+            summary { (language.say(msg::subscription_file_contents)) }
             dl.facts.entries { @for (name, value) in &subscription.license.entries { dt.code { (name) } dd { (value) } } }
         }
     }
@@ -132,12 +123,8 @@ fn usage_text(language: Language, (volume, used): (Volume, u64)) -> String {
     let (used_text, limit) = (language.number(used), language.number(limit));
     match volume {
         Volume::Tokens(_) => {
-            say!(language, "{used_text} of {limit} active tokens", "{used_text} von {limit} aktiven Token")
+            say!(language, subscription_used_text_limit_active, used_text, limit)
         }
-        Volume::Users(_) => say!(
-            language,
-            "{used_text} of {limit} users with a token",
-            "{used_text} von {limit} Benutzern mit Token"
-        ),
+        Volume::Users(_) => say!(language, subscription_used_text_limit_users, used_text, limit),
     }
 }

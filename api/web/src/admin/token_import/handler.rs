@@ -16,6 +16,7 @@ use tessera_core::import::format::Format;
 use tessera_core::secret::SecretText;
 use tessera_core::user::RealmName;
 use tessera_node::{ImportJobError, Node};
+use tessera_texts::msg;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::problems::file_error;
@@ -43,10 +44,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     };
     let mut upload = Upload::new(&call, &ctx);
     let Some(permit) = call.shared.acquire_import_permit().await else {
-        let busy_message = ctx.language.say(
-            "Other files are being imported. Try again in a moment.",
-            "Gerade werden andere Dateien importiert. Versuchen Sie es gleich noch einmal.",
-        );
+        let busy_message = ctx.language.say(msg::import_other_files_being_imported);
         return Ok(upload.render_page(&call, &ctx, Some(busy_message), None));
     };
     let parsed = match upload.open(&mut call, &ctx).await {
@@ -77,7 +75,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
 }
 
 fn title(ctx: &AdminContext) -> &'static str {
-    ctx.language.say("Import tokens", "Token importieren")
+    ctx.language.say(msg::import_import_tokens)
 }
 
 struct Upload {
@@ -98,24 +96,17 @@ impl Upload {
     /// Parses the uploaded file. The error is a user-facing message.
     async fn open(&mut self, call: &mut Call, ctx: &AdminContext) -> Result<ParsedFile, String> {
         let language = ctx.language;
-        let (name, content) =
-            call.params.take_file("file").filter(|(_, content)| !content.is_empty()).ok_or_else(|| {
-                language
-                    .say(
-                        "Choose a file that is not empty.",
-                        "Wählen Sie eine Datei. Sie darf nicht leer sein.",
-                    )
-                    .to_owned()
-            })?;
+        let (name, content) = call
+            .params
+            .take_file("file")
+            .filter(|(_, content)| !content.is_empty())
+            .ok_or_else(|| language.say(msg::import_choose_file_not_empty).to_owned())?;
         self.file = name;
         let text = token_import::decode_file(&call.params, content).map_err(ReadError::into_text)?;
         let format =
             Format::find(&self.format).or_else(|| detect_format(text.expose())).ok_or_else(|| {
-                let (english, german) = (
-                    "The file format was not recognized. Select the format specified by your vendor.",
-                    "Das Dateiformat wurde nicht erkannt. Wählen Sie das Format, das Ihr Lieferant angibt.",
-                );
-                unsupported_export(text.expose()).unwrap_or(language.say(english, german)).to_owned()
+                let unknown = language.say(msg::import_file_format_not_recognized);
+                unsupported_export(text.expose()).unwrap_or(unknown).to_owned()
             })?;
         format.name().clone_into(&mut self.format);
         let mut options = token_import::options(&mut call.params, format).map_err(ReadError::into_text)?;
@@ -174,7 +165,7 @@ fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
         .rights
         .permissions_in_all_realms
         .contains(right)
-        .then(|| (String::new(), ctx.language.say("None yet", "Noch keiner").to_owned()));
+        .then(|| (String::new(), ctx.language.say(msg::common_none_yet).to_owned()));
     let allowed =
         ctx.realms().filter(|realm| ctx.rights.has_right_in_realms(right, std::slice::from_ref(*realm)));
     none.into_iter().chain(allowed.map(|realm| (realm.to_string(), realm.to_string()))).collect()

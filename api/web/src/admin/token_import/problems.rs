@@ -1,10 +1,9 @@
 //! Renders the parts of a token file that are invalid, ignored or ambiguous.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::import::notes::{ImportNotes, ImportWarning};
 use tessera_core::import::{ImportError, ImportProblem};
+use tessera_texts::{Language, msg, say};
 
 use crate::components::field;
 use crate::components::form::{dropdown, text};
@@ -15,16 +14,16 @@ const MAX_LISTED_ERRORS: usize = 50;
 fn reason(language: Language, problem: &ImportProblem) -> Html {
     match (language, problem, german_message(problem)) {
         // The API's message names a request parameter, so use this page's label for that option instead.
-        (Language::English, ImportProblem::UnknownOwnerWithDomain { login, realm }, _) => html! {
+        (Language::En, ImportProblem::UnknownOwnerWithDomain { login, realm }, _) => html! {
             "user " (login) " not found in realm " (realm) "; try “Assign tokens, ignoring @domain”"
         },
         (_, ImportProblem::OtherParameters(differences), _) => html! {
-            (language.say("the token already exists with ", "das Token existiert bereits mit ")) span lang="en" { (differences) }
+            (language.say(msg::import_token_already_exists_with)) span lang="en" { (differences) }
         },
-        (Language::English, ImportProblem::OtherSeed, _) => {
+        (Language::En, ImportProblem::OtherSeed, _) => {
             html! { "the token already exists with another seed" }
         }
-        (Language::English, ..) => html! { (problem) },
+        (Language::En, ..) => html! { (problem) },
         (.., Some(text)) => html! { (text) },
         (.., None) => html! { span lang="en" { (problem) } },
     }
@@ -78,12 +77,12 @@ pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)],
     html! {
         @if !errors.is_empty() {
             section {
-                h2 { (language.say("Invalid lines", "Ungültige Zeilen")) }
+                h2 { (language.say(msg::import_invalid_lines)) }
                 ul.lines.card {
                     @for (line, problem) in errors.iter().take(MAX_LISTED_ERRORS) {
-                        li { (say!(language, "Line {line}: ", "Zeile {line}: ")) (reason(language, problem)) }
+                        li { (say!(language, import_line_line, line)) (reason(language, problem)) }
                     }
-                    @if more > 0 { li.soft { (say!(language, "and {more} more", "und {more} weitere")) } }
+                    @if more > 0 { li.soft { (say!(language, import_and_more_more, more)) } }
                 }
             }
         }
@@ -93,46 +92,28 @@ pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)],
 /// Describes an error that concerns a whole file, with the names of [`table_fields`] instead of the CLI's options.
 pub(crate) fn file_error(language: Language, error: &ImportError) -> String {
     let problem = if let ImportProblem::UnknownColumn { name, fields } = &error.problem {
-        say!(
-            language,
-            "the column “{name}” is unknown. Under Columns, enter ignore={name}, or FIELD={name} with one of {fields}.",
-            "die Spalte „{name}“ ist unbekannt. Geben Sie unter Spalten ignore={name} ein, oder FELD={name} mit einem von {fields}."
-        )
+        say!(language, import_column_name_unknown_under, name, fields)
     } else if let ImportProblem::MissingColumn(field) = &error.problem {
-        say!(
-            language,
-            "no column is named {field}. Under Columns, enter {field}=NAME.",
-            "keine Spalte heißt {field}. Geben Sie unter Spalten {field}=NAME ein."
-        )
+        say!(language, import_no_column_named_field, field)
     } else if let ImportProblem::NoHeader(order) = &error.problem {
-        say!(
-            language,
-            "the row is neither a known header nor in the order {order}. Add a header with such names.",
-            "die Zeile ist weder eine bekannte Kopfzeile noch in der Reihenfolge {order}. Ergänzen Sie eine Kopfzeile mit solchen Namen."
-        )
+        say!(language, import_row_neither_known_header, order)
     } else if matches!(error.problem, ImportProblem::AmbiguousDelimiter(..)) {
-        language
-            .say(
-                "the delimiter is ambiguous. Select one.",
-                "das Trennzeichen ist mehrdeutig. Wählen Sie eines.",
-            )
-            .to_owned()
+        language.say(msg::import_delimiter_ambiguous_select_one).to_owned()
     } else {
-        let german = german_message(&error.problem).filter(|_| language == Language::German);
+        let german = german_message(&error.problem).filter(|_| language == Language::De);
         german.unwrap_or_else(|| error.problem.to_string())
     };
-    say!(language, "Line {0}: {problem}", "Zeile {0}: {problem}", error.line_number)
+    say!(language, import_line_line_number_problem, line_number = error.line_number, problem)
 }
 
 /// Renders the options that settle what a CSV file leaves open.
 pub(crate) fn table_fields(language: Language, columns: &str, delimiter: &str) -> Html {
-    let help = language
-        .say("For example: ignore=Batch, ignore=column 7", "Zum Beispiel: ignore=Charge, ignore=column 7");
+    let help = language.say(msg::import_for_example_ignore_batch);
     let delimiters =
-        [("", language.say("Detect", "Erkennen")), (",", ","), (";", ";"), ("\t", "Tab"), ("|", "|")];
+        [("", language.say(msg::import_detect)), (",", ","), (";", ";"), ("\t", "Tab"), ("|", "|")];
     html! {
-        (field("columns", language.say("Columns", "Spalten"), help, None, &text("columns", "text", columns)))
-        (field("delimiter", language.say("Delimiter", "Trennzeichen"), "", None, &dropdown("delimiter", &delimiters, delimiter)))
+        (field("columns", language.say(msg::import_columns), help, None, &text("columns", "text", columns)))
+        (field("delimiter", language.say(msg::import_delimiter), "", None, &dropdown("delimiter", &delimiters, delimiter)))
     }
 }
 
@@ -141,38 +122,18 @@ pub(super) fn notes(language: Language, notes: &ImportNotes) -> Html {
     html! {
         @for warning in &notes.warnings { p { b { (warning_text(language, warning)) } } }
         @if !ignored.is_empty() {
-            p.soft { (language.say("Ignored in this file: ", "In dieser Datei ignoriert: ")) (ignored.join(", ")) }
+            p.soft { (language.say(msg::import_ignored_in_file)) (ignored.join(", ")) }
         }
     }
 }
 
 fn warning_text(language: Language, warning: &ImportWarning) -> &'static str {
     match warning {
-        ImportWarning::CountersAhead => language.say(
-            "Some seeds were used before, so their counters stay ahead of the file’s. If the file is right, import it with “tessera token import --reset-counter”.",
-            "Einige Schlüssel wurden schon verwendet, daher bleiben ihre Zähler höher als in der Datei. Stimmt die Datei, importieren Sie sie mit „tessera token import --reset-counter“.",
-        ),
-        ImportWarning::AssumedPublicIdLength => language.say(
-            "The file has no public IDs, so codes of 44 characters are assumed.",
-            "Die Datei nennt keine öffentlichen IDs, daher werden Codes mit 44 Zeichen angenommen.",
-        ),
-        ImportWarning::AssumedTotp => language.say(
-            "The third column is read as the time step of TOTP tokens.",
-            "Die dritte Spalte wird als Zeitschritt von TOTP-Token gelesen.",
-        ),
-        ImportWarning::AssumedHotp => language.say(
-            "The third column is read as the counter of HOTP tokens.",
-            "Die dritte Spalte wird als Zähler von HOTP-Token gelesen.",
-        ),
-        ImportWarning::AssumedSixDigits => language.say(
-            "The file does not state the code length, so 6 digits are assumed.",
-            "Die Datei nennt keine Code-Länge, daher werden 6 Ziffern angenommen.",
-        ),
-        ImportWarning::NoCountersOrHashes => language.say(
-            "This export has no counters or hash algorithms, so used codes become valid again. Use the PSKC \
-             export if you can.",
-            "Dieser Export enthält weder Zähler noch Hash-Algorithmen, daher werden benutzte Codes wieder \
-             gültig. Verwenden Sie möglichst den PSKC-Export.",
-        ),
+        ImportWarning::CountersAhead => language.say(msg::import_some_seeds_used_before),
+        ImportWarning::AssumedPublicIdLength => language.say(msg::import_file_no_public_ids),
+        ImportWarning::AssumedTotp => language.say(msg::import_third_column_read_as),
+        ImportWarning::AssumedHotp => language.say(msg::import_third_column_read_as_counter),
+        ImportWarning::AssumedSixDigits => language.say(msg::import_file_does_not_state),
+        ImportWarning::NoCountersOrHashes => language.say(msg::import_export_no_counters_or),
     }
 }

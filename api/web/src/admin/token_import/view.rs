@@ -1,13 +1,12 @@
 //! Renders the token import form, preview and result.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
-use tessera_api_http::say;
 use tessera_api_ops::token_import::preview::PreviewRow;
 use tessera_core::import::ImportProblem;
 use tessera_core::import::format::Format;
 use tessera_core::import::notes::ImportNotes;
+use tessera_texts::{Label, Language, msg, say};
 
 use super::problems::{line_errors, notes, table_fields};
 use crate::components::form::{alert, cancel_button, dropdown, text};
@@ -15,20 +14,20 @@ use crate::components::token::TokenTypeLabel;
 use crate::components::{Icon, Note, Tone, button, field, hidden_input};
 
 /// File formats, keyed by request parameter value.
-const FORMATS: [(&str, [&str; 2]); 13] = [
-    ("oathcsv", ["OATH (CSV)", "OATH (CSV)"]),
-    ("pskc", ["PSKC", "PSKC"]),
-    ("yubikeycsv", ["YubiKeys (CSV)", "YubiKeys (CSV)"]),
-    ("aladdin-xml", ["SafeNet or Aladdin (XML)", "SafeNet oder Aladdin (XML)"]),
-    ("feitian", ["Feitian (XML)", "Feitian (XML)"]),
-    ("dat", ["eToken or SafeWord (DAT)", "eToken oder SafeWord (DAT)"]),
-    ("dpw", ["Daily passwords", "Tagespasswörter"]),
-    ("privacyidea-csv", ["privacyIDEA (CSV)", "privacyIDEA (CSV)"]),
-    ("duo-csv", ["Vendor file for Duo (CSV)", "Herstellerdatei für Duo (CSV)"]),
-    ("otpauth", ["otpauth:// URIs", "otpauth://-URIs"]),
-    ("pam-oath", ["pam_oath (users.oath)", "pam_oath (users.oath)"]),
-    ("google-authenticator", [".google_authenticator", ".google_authenticator"]),
-    ("keycloak", ["Keycloak realm export", "Realm-Export von Keycloak"]),
+const FORMATS: [(&str, Label); 13] = [
+    ("oathcsv", msg::import_oath_csv),
+    ("pskc", msg::import_pskc),
+    ("yubikeycsv", msg::import_yubikeys_csv),
+    ("aladdin-xml", msg::import_safenet_or_aladdin_xml),
+    ("feitian", msg::import_feitian_xml),
+    ("dat", msg::import_etoken_or_safeword_dat),
+    ("dpw", msg::import_daily_passwords),
+    ("privacyidea-csv", msg::import_privacyidea_csv),
+    ("duo-csv", msg::import_vendor_file_for_duo),
+    ("otpauth", msg::import_otpauth_uris),
+    ("pam-oath", msg::import_pam_oath_users_oath),
+    ("google-authenticator", msg::import_google_authenticator),
+    ("keycloak", msg::import_keycloak_realm_export),
 ];
 
 #[derive(Clone, Debug, Default)]
@@ -66,7 +65,7 @@ impl Import<'_> {
         html! {
             div.work.person {
                 div.head {
-                    h1 { (language.say("Import tokens", "Token importieren")) }
+                    h1 { (language.say(msg::import_import_tokens)) }
                     (cancel_button(language, "/manage/tokens"))
                 }
                 (progress(language))
@@ -78,8 +77,7 @@ impl Import<'_> {
                     (advanced_options(language))
                 }
                 p.soft.small {
-                    (language.say("To program blank YubiKeys or eTokens, run these commands on your own computer: ",
-                        "Leere YubiKeys und eTokens programmieren Sie mit diesen Befehlen an Ihrem Computer: "))
+                    (language.say(msg::import_program_blank_yubikeys_or))
                     code { "tessera token program-yubikeys" } ", " code { "tessera token program-etokens" }
                 }
             }
@@ -90,12 +88,11 @@ impl Import<'_> {
         html! {
             (alert(self.problem))
             @if self.must_reselect_file && !self.file.is_empty() {
-                p { (language.say("Select the same file again to continue.",
-                    "Wählen Sie dieselbe Datei erneut aus, um fortzufahren.")) }
+                p { (language.say(msg::import_select_same_file_again)) }
             }
             @if let Some(preview) = self.preview { (self.summary(language, preview)) (notes(language, &preview.notes)) }
             @if self.file.is_empty() {
-                button.button.main name="action" value="preview" { (language.say("Preview", "Vorschau")) }
+                button.button.main name="action" value="preview" { (language.say(msg::common_preview)) }
             } @else {
                 (self.upload_option_fields(language))
             }
@@ -110,32 +107,17 @@ impl Import<'_> {
         let Preview { created, replaced, unchanged, line_errors: errors, fingerprint, .. } = preview;
         let (to_import, skipped) =
             (created + replaced, to_u64(errors.len() + preview.notes.unlisted.total()));
-        let number = |count: u64| language.number(count);
         let parts = [
-            (*created, say!(language, "{0} new", "{0} neu", number(*created))),
-            (
-                *replaced,
-                say!(
-                    language,
-                    "{0} existing, seed or parameters will be replaced",
-                    "{0} vorhanden, Seed oder Parameter werden ersetzt",
-                    number(*replaced)
-                ),
-            ),
-            (*unchanged, say!(language, "{0} unchanged", "{0} unverändert", number(*unchanged))),
-            (skipped, say!(language, "{0} invalid", "{0} ungültig", number(skipped))),
+            (*created, say!(language, import_count_new, count = *created)),
+            (*replaced, say!(language, import_count_existing_seed_or, count = *replaced)),
+            (*unchanged, say!(language, import_count_unchanged, count = *unchanged)),
+            (skipped, say!(language, import_count_invalid, count = skipped)),
         ];
         let parts: Vec<String> =
             parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
         let total = to_import + unchanged + skipped;
-        let title = match total {
-            1 => say!(language, "1 token in {0}", "1 Token in {0}", self.file),
-            _ => say!(language, "{0} tokens in {1}", "{0} Token in {1}", number(total), self.file),
-        };
-        let verb = match to_import {
-            1 => language.say("Import this token", "Dieses Token importieren").to_owned(),
-            _ => say!(language, "Import these {0} tokens", "Diese {0} Token importieren", number(to_import)),
-        };
+        let title = say!(language, import_count_tokens_in_file, count = total, file = self.file);
+        let verb = say!(language, import_import_these_count_tokens, count = to_import);
         let tone = match (to_import + unchanged, skipped + replaced) {
             (0, _) => Tone::Error,
             (_, 0) => Tone::Success,
@@ -154,9 +136,9 @@ impl Import<'_> {
         let sent = |name| self.params.text(name).unwrap_or_default();
         let (columns, delimiter, update) = (sent("columns"), sent("delimiter"), sent("update"));
         let mut formats: Vec<(&str, &str)> =
-            FORMATS.iter().map(|(code, [english, german])| (*code, language.say(english, german))).collect();
+            FORMATS.iter().map(|(code, text)| (*code, language.say(*text))).collect();
         if format.is_empty() {
-            formats.insert(0, ("", language.say("Choose…", "Wählen…")));
+            formats.insert(0, ("", language.say(msg::import_choose)));
         }
         let realms: Vec<(&str, &str)> =
             self.realms.iter().map(|(code, name)| (code.as_str(), name.as_str())).collect();
@@ -166,42 +148,40 @@ impl Import<'_> {
             self.preview.iter().flat_map(|preview| &preview.line_errors).any(|(_, problem)| {
                 matches!(problem, ImportProblem::OtherParameters(_) | ImportProblem::OtherSeed)
             });
-        let states = [
-            ("true", language.say("Enabled", "Aktiviert")),
-            ("false", language.say("Disabled", "Deaktiviert")),
-        ];
+        let states =
+            [("true", language.say(msg::common_enabled)), ("false", language.say(msg::common_disabled))];
         html! {
             div.pair {
-                (field("type", language.say("Format", "Format"), "", None, &dropdown("type", &formats, format)))
+                (field("type", language.say(msg::import_format), "", None, &dropdown("type", &formats, format)))
                 (field("realm", "Realm", "", None, &dropdown("realm", &realms, realm)))
-                (field("enable", language.say("Initial status", "Status nach dem Import"), "", None, &dropdown("enable", &states, if sent("enable") == "false" { "false" } else { "true" })))
+                (field("enable", language.say(msg::import_initial_status), "", None, &dropdown("enable", &states, if sent("enable") == "false" { "false" } else { "true" })))
                 @if format == "google-authenticator" {
-                    (field("user", language.say("Owner's username", "Benutzername des Besitzers"), "", None, &text("user", "text", sent("user"))))
+                    (field("user", language.say(msg::import_owners_username), "", None, &text("user", "text", sent("user"))))
                 }
                 @if needs_table_options && Format::find(format).is_none_or(Format::is_table) {
                     (table_fields(language, columns, delimiter))
                 }
                 @if format == "duo-csv" {
-                    @let unknown = ("", language.say("Not specified", "Nicht angegeben"));
-                    (field("tokentype", language.say("Token type", "Token-Typ"), "", None, &dropdown("tokentype", &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], sent("tokentype"))))
-                    (field("otplen", language.say("Digits", "Ziffern"), "", None, &dropdown("otplen", &[unknown, ("6", "6"), ("8", "8")], sent("otplen"))))
+                    @let unknown = ("", language.say(msg::import_not_specified));
+                    (field("tokentype", language.say(msg::common_token_type), "", None, &dropdown("tokentype", &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], sent("tokentype"))))
+                    (field("otplen", language.say(msg::import_digits), "", None, &dropdown("otplen", &[unknown, ("6", "6"), ("8", "8")], sent("otplen"))))
                 }
                 @if has_differences || update == "true" {
-                    (field("update", language.say("Existing tokens that differ", "Abweichende vorhandene Token"), "", None, &dropdown("update", &[
-                        ("false", language.say("Keep", "Beibehalten")),
-                        ("true", language.say("Replace with the file's values", "Durch die Werte der Datei ersetzen")),
+                    (field("update", language.say(msg::import_existing_tokens_differ), "", None, &dropdown("update", &[
+                        ("false", language.say(msg::import_keep)),
+                        ("true", language.say(msg::import_replace_with_files_values)),
                     ], update)))
                 }
                 @if has_owners {
-                    (field("owners", language.say("Users in the file", "Benutzer in der Datei"), "", None, &dropdown("owners", &[
-                        ("as-written", language.say("Assign tokens", "Token zuweisen")),
-                        ("without-domain", language.say("Assign tokens, ignoring @domain", "Token zuweisen, ohne @Domain")),
-                        ("ignored", language.say("Ignore users and PINs", "Benutzer und PINs ignorieren")),
+                    (field("owners", language.say(msg::import_users_in_file), "", None, &dropdown("owners", &[
+                        ("as-written", language.say(msg::import_assign_tokens)),
+                        ("without-domain", language.say(msg::import_assign_tokens_ignoring_domain)),
+                        ("ignored", language.say(msg::import_ignore_users_and_pins)),
                     ], sent("owners"))))
                 }
             }
             @if self.must_reselect_file {
-                p { button.button name="action" value="preview" { (language.say("Refresh preview", "Neue Vorschau")) } }
+                p { button.button name="action" value="preview" { (language.say(msg::common_refresh_preview)) } }
             }
         }
     }
@@ -216,11 +196,10 @@ fn drop_zone(language: Language) -> Html {
         div.drop {
             (Icon::Import)
             label for="file" {
-                b { (language.say("Choose the file that came with your tokens", "Wählen Sie die mit Ihren Token gelieferte Datei")) }
-                " " span.soft { (language.say("or drop it anywhere on this page", "oder legen Sie sie irgendwo auf dieser Seite ab")) }
+                b { (language.say(msg::import_choose_file_came_with)) }
+                " " span.soft { (language.say(msg::import_or_drop_anywhere_on)) }
             }
-            p.soft.small { (language.say("CSV, PSKC, XML, DAT, otpauth:// URIs, or a file from privacyIDEA, Keycloak or a PAM module",
-                "CSV, PSKC, XML, DAT, otpauth://-URIs oder eine Datei von privacyIDEA, Keycloak oder einem PAM-Modul")) }
+            p.soft.small { (language.say(msg::import_csv_pskc_xml_dat)) }
             input type="file" name="file" id="file" required;
         }
     }
@@ -231,13 +210,13 @@ fn encryption_fields(language: Language) -> Html {
     let secret = |name: &str| html! { input.input type="password" name=(name) id=(name) autocomplete="off"; };
     html! {
         div.pair.protection {
-            (field("pskc_type", language.say("File encryption", "Dateischutz"), "", None, &dropdown("pskc_type", &[
-                ("plain", language.say("None", "Keiner")),
-                ("password", language.say("Password", "Passwort")),
-                ("key", language.say("Pre-shared key", "Schlüssel")),
+            (field("pskc_type", language.say(msg::import_file_encryption), "", None, &dropdown("pskc_type", &[
+                ("plain", language.say(msg::import_none)),
+                ("password", language.say(msg::common_password)),
+                ("key", language.say(msg::import_pre_shared_key)),
             ], "plain")))
-            div.by-password { (field("pskc_password", language.say("Password", "Passwort"), "", None, &secret("pskc_password"))) }
-            div.by-key { (field("pskc_preshared", language.say("Key (hexadecimal)", "Schlüssel (hexadezimal)"), "", None, &secret("pskc_preshared"))) }
+            div.by-password { (field("pskc_password", language.say(msg::common_password), "", None, &secret("pskc_password"))) }
+            div.by-key { (field("pskc_preshared", language.say(msg::import_key_hexadecimal), "", None, &secret("pskc_preshared"))) }
         }
     }
 }
@@ -246,12 +225,11 @@ fn encryption_fields(language: Language) -> Html {
 fn progress(language: Language) -> Html {
     html! {
         div.progress #progress role="status" hidden
-            data-words=(language.say("{done} of {total}, about {left} s left", "{done} von {total}, noch etwa {left} s"))
-            data-broken=(language.say("The import was interrupted. Start it again to continue. Tokens already imported are kept.",
-                "Der Import wurde unterbrochen. Starten Sie ihn erneut. Bereits importierte Token bleiben erhalten.")) {
-            progress aria-label=(language.say("Import", "Import")) {}
+            data-words=(language.say(msg::import_done_total_about_left))
+            data-broken=(language.say(msg::import_import_interrupted_start_again)) {
+            progress aria-label=(language.say(msg::import_import)) {}
             p {}
-            p.soft { (language.say("The import continues if you leave this page.", "Sie können die Seite verlassen, der Import läuft weiter.")) }
+            p.soft { (language.say(msg::import_import_continues_if_leave)) }
         }
     }
 }
@@ -259,21 +237,18 @@ fn progress(language: Language) -> Html {
 fn advanced_options(language: Language) -> Html {
     let encodings = [
         ("", "Unicode"),
-        ("windows-1252", language.say("Windows (ANSI)", "Windows (ANSI)")),
-        ("macintosh", language.say("Mac OS Roman", "Mac OS Roman")),
+        ("windows-1252", language.say(msg::import_windows_ansi)),
+        ("macintosh", language.say(msg::import_mac_os_roman)),
     ];
-    let hashes = [
-        ("", language.say("Detect from seed length", "Anhand der Seed-Länge")),
-        ("sha1", "SHA-1"),
-        ("sha256", "SHA-256"),
-    ];
+    let hashes =
+        [("", language.say(msg::import_detect_from_seed_length)), ("sha1", "SHA-1"), ("sha256", "SHA-256")];
     html! {
         details {
-            summary { (language.say("Advanced options", "Erweiterte Optionen")) }
+            summary { (language.say(msg::common_advanced_options)) }
             div.pair {
-                (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &dropdown("encoding", &encodings, "")))
-                (field("startdate", language.say("Counter start date", "Startdatum der Zähler"), "eToken, SafeWord", None, &text("startdate", "date", "")))
-                (field("aladdin_hashlib", language.say("Hash algorithm", "Hash-Algorithmus"), "SafeNet, Aladdin", None, &dropdown("aladdin_hashlib", &hashes, "")))
+                (field("encoding", language.say(msg::common_file_encoding), "", None, &dropdown("encoding", &encodings, "")))
+                (field("startdate", language.say(msg::import_counter_start_date), "eToken, SafeWord", None, &text("startdate", "date", "")))
+                (field("aladdin_hashlib", language.say(msg::import_hash_algorithm), "SafeNet, Aladdin", None, &dropdown("aladdin_hashlib", &hashes, "")))
             }
         }
     }
@@ -282,8 +257,8 @@ fn advanced_options(language: Language) -> Html {
 fn samples(language: Language, samples: &[PreviewRow]) -> Html {
     let codes = |sample: &PreviewRow| {
         let PreviewRow { digits, time_step: step, hash, .. } = sample;
-        let digits = digits.map(|digits| say!(language, "{digits} digits", "{digits} Ziffern"));
-        let step = step.map(|step| say!(language, "every {step} s", "alle {step} s"));
+        let digits = digits.map(|digits| say!(language, common_digits_digits, digits));
+        let step = step.map(|step| say!(language, import_every_step_s, step));
         let hash = hash.as_deref().map(str::to_uppercase);
         [digits, step, hash].into_iter().flatten().collect::<Vec<_>>().join(", ")
     };
@@ -291,15 +266,15 @@ fn samples(language: Language, samples: &[PreviewRow]) -> Html {
     html! {
         @if !samples.is_empty() {
             section {
-                h2 { (language.say("First tokens in the file", "Erste Token der Datei")) }
+                h2 { (language.say(msg::import_first_tokens_in_file)) }
                 table.table {
                     thead {
                         tr {
-                            th { (language.say("Serial", "Seriennummer")) }
-                            th { (language.say("Token", "Token")) }
-                            th { (language.say("Codes", "Codes")) }
-                            @if has_users { th { (language.say("User", "Benutzer")) } th { "PIN" } }
-                            th.end { (language.say("Line", "Zeile")) }
+                            th { (language.say(msg::common_serial)) }
+                            th { (language.say(msg::common_token)) }
+                            th { (language.say(msg::common_codes)) }
+                            @if has_users { th { (language.say(msg::common_user)) } th { "PIN" } }
+                            th.end { (language.say(msg::import_line)) }
                         }
                     }
                     tbody {
@@ -310,7 +285,7 @@ fn samples(language: Language, samples: &[PreviewRow]) -> Html {
                                 td { (codes(sample)) }
                                 @if has_users {
                                     td { (sample.user.as_deref().unwrap_or_default()) }
-                                    td { @if sample.has_pin { (language.say("yes", "ja")) } }
+                                    td { @if sample.has_pin { (language.say(msg::import_yes)) } }
                                 }
                                 td.end.soft { (sample.line) }
                             }
@@ -334,46 +309,32 @@ pub(crate) struct ImportResult {
 
 impl ImportResult {
     pub(crate) fn render(&self, language: Language) -> Html {
-        let number = |count: u64| language.number(count);
         let imported = self.created + self.replaced;
         let title = match imported {
-            0 => language.say("Nothing was imported", "Nichts wurde importiert").to_owned(),
-            1 => language.say("1 token imported", "1 Token importiert").to_owned(),
-            _ => say!(language, "{0} tokens imported", "{0} Token importiert", number(imported)),
+            0 => language.say(msg::import_nothing_imported).to_owned(),
+            count => say!(language, import_count_tokens_imported, count),
         };
         let mut text = Vec::new();
         if self.unchanged > 0 {
-            text.push(say!(
-                language,
-                "{0} already existed.",
-                "{0} bereits vorhanden.",
-                number(self.unchanged)
-            ));
+            text.push(say!(language, import_count_already_existed, count = self.unchanged));
         }
         if self.skipped > 0 {
             let lines: Vec<String> = self.skipped_lines.iter().map(ToString::to_string).collect();
             let more = if self.skipped > to_u64(lines.len()) { " …" } else { "" };
             text.push(say!(
                 language,
-                "{0} skipped: line {1}{more}.",
-                "{0} übersprungen: Zeile {1}{more}.",
-                number(self.skipped),
-                lines.join(", ")
+                import_count_skipped_line_lines,
+                count = self.skipped,
+                lines = lines.join(", "),
+                more
             ));
         }
         if imported > 0 {
-            text.push(
-                language
-                    .say(
-                        "Tokens without an owner are ready to be assigned.",
-                        "Token ohne Besitzer können jetzt zugewiesen werden.",
-                    )
-                    .to_owned(),
-            );
+            text.push(language.say(msg::import_tokens_without_owner_ready).to_owned());
         }
         let buttons = html! {
-            (button("main", "/manage/tokens?show=unassigned", None, language.say("Unassigned tokens", "Nicht zugewiesene Token")))
-            (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import another file", "Weitere Datei importieren")))
+            (button("main", "/manage/tokens?show=unassigned", None, language.say(msg::common_unassigned_tokens)))
+            (button("", "/manage/tokens/import", Some(Icon::Import), language.say(msg::import_import_another_file)))
         };
         let tone = match (imported + self.unchanged, self.skipped) {
             (0, _) => Tone::Error,
@@ -382,7 +343,7 @@ impl ImportResult {
         };
         html! {
             div.work.person {
-                div.head { h1 { (language.say("Import tokens", "Token importieren")) } }
+                div.head { h1 { (language.say(msg::import_import_tokens)) } }
                 (Note { tone, title: &title, text: &text.join(" "), buttons: Some(buttons) }.banner())
             }
         }
@@ -416,7 +377,7 @@ mod tests {
             line_errors: vec![(17, ImportProblem::NoKey), (230, "odd".into())],
             ..Preview::default()
         };
-        let english = page(Language::English, &preview);
+        let english = page(Language::En, &preview);
         for text in [
             "1,500 tokens in order.csv",
             "1,487 new · 11 unchanged · 2 invalid",
@@ -425,7 +386,7 @@ mod tests {
         ] {
             assert!(english.contains(text), "{text}: {english}");
         }
-        let german = page(Language::German, &preview);
+        let german = page(Language::De, &preview);
         assert!(
             german.contains("Zeile 17: kein Schlüssel") && german.contains("<span lang=\"en\">odd</span>")
         );
@@ -434,7 +395,7 @@ mod tests {
     #[test]
     fn hides_import_button_if_nothing_changes() {
         let preview = Preview { unchanged: 3, ..Preview::default() };
-        assert!(!page(Language::English, &preview).contains("value=\"import\""));
+        assert!(!page(Language::En, &preview).contains("value=\"import\""));
     }
 
     #[test]
@@ -446,7 +407,7 @@ mod tests {
             skipped: 3,
             ..ImportResult::default()
         };
-        let text = done.render(Language::English).into_string();
+        let text = done.render(Language::En).into_string();
         for part in ["1 token imported", "2 already existed", "line 4, 9 …", "Unassigned tokens"] {
             assert!(text.contains(part), "{part}: {text}");
         }

@@ -15,6 +15,7 @@ use tessera_core::decide::tokens::test_otp::{OtpTestResult, TestOtp};
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
+use tessera_texts::msg;
 
 use super::row::Settings;
 use crate::local_time::utc_seconds;
@@ -59,9 +60,7 @@ pub(super) fn invalid(problem: &str) -> Failure {
 
 pub(crate) async fn set_pin(call: &mut Call, serial: &str) -> Result<(), Failure> {
     let Some(pin) = call.params.take_secret("pin").filter(|pin| !pin.expose().is_empty()) else {
-        return Err(invalid(
-            call.page_request.language.say("Enter the new PIN.", "Geben Sie die neue PIN ein."),
-        ));
+        return Err(invalid(call.page_request.language.say(msg::token_enter_new_pin)));
     };
     store_pin(call, serial, pin).await
 }
@@ -79,18 +78,9 @@ pub(crate) async fn test_code(call: &mut Call, serial: &str) -> Result<(), Failu
     let problem =
         match call.run_as_action("admin/getSerialByOtp", TestOtp { serial: serial.into(), otp }).await? {
             OtpTestResult::Valid => return Ok(()),
-            OtpTestResult::Stale => language.say(
-                "This code, or a later one, has already been used.",
-                "Dieser Code ist veraltet: Er oder ein späterer wurde bereits verwendet.",
-            ),
-            OtpTestResult::OutOfSync => language.say(
-                "The code belongs to this token, but the token is out of sync. Use “Resync” to fix it.",
-                "Der Code gehört zu diesem Token, aber es ist nicht synchron. Wählen Sie „Synchronisieren“.",
-            ),
-            OtpTestResult::Wrong => language.say(
-                "This code does not match the token. Check the device and the account in the app.",
-                "Dieser Code passt nicht zum Token. Prüfen Sie das Gerät und das Konto in der App.",
-            ),
+            OtpTestResult::Stale => language.say(msg::token_code_or_later_one),
+            OtpTestResult::OutOfSync => language.say(msg::token_code_belongs_token_but),
+            OtpTestResult::Wrong => language.say(msg::token_code_does_not_match),
         };
     Err(invalid(problem))
 }
@@ -139,17 +129,11 @@ fn reject_unusable_limits(call: &Call, stored: &Settings) -> Result<(), Failure>
     if stored.max_fail_count > 0
         && params.text("maxfailcount").and_then(|text| text.trim().parse().ok()) == Some(0)
     {
-        return Err(invalid(language.say(
-            "A maximum of 0 failed attempts would lock the token at once. Enter at least 1.",
-            "Bei höchstens 0 Fehlversuchen wäre das Token sofort gesperrt. Geben Sie mindestens 1 ein.",
-        )));
+        return Err(invalid(language.say(msg::token_maximum_0_failed_attempts)));
     }
     let [start, end] = ["starts", "ends"].map(|name| params.text(name).and_then(utc_seconds));
     if start.zip(end).is_some_and(|(start, end)| end <= start) {
-        return Err(invalid(language.say(
-            "The validity must start before it ends.",
-            "Die Gültigkeit muss beginnen, bevor sie endet.",
-        )));
+        return Err(invalid(language.say(msg::token_validity_must_start_before)));
     }
     Ok(())
 }

@@ -1,9 +1,8 @@
 //! Renders a token's status, history, settings and actions.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::tokens::state::TokenState;
+use tessera_texts::{Language, msg, say};
 
 use super::row::{Owner, Settings};
 use super::view::TokenPermissions;
@@ -105,7 +104,7 @@ impl TokenDetail<'_> {
     pub(crate) fn pane(&self, language: Language) -> Html {
         let title = match self.owner {
             Some(owner) => owner.name.as_str(),
-            None => language.say("Unassigned token", "Token ohne Besitzer"),
+            None => language.say(msg::token_unassigned_token),
         };
         html! {
             aside.pane.open #token aria-label=(self.serial) {
@@ -114,7 +113,7 @@ impl TokenDetail<'_> {
                         h2 { (title) }
                         p.soft {
                             @if let Some(owner) = self.owner.filter(|owner| !owner.address.is_empty()) {
-                                a href=(owner.address) { (language.say("View user", "Benutzer anzeigen")) } " · "
+                                a href=(owner.address) { (language.say(msg::token_view_user)) } " · "
                             }
                             (self.kind.name(language))
                             // A dialog replaces the properties, and on a phone it also hides the list.
@@ -122,7 +121,7 @@ impl TokenDetail<'_> {
                         }
                     }
                     a.button.round href=(self.back("/manage/tokens"))
-                        aria-label=(language.say("Close", "Schließen")) { (Icon::Cross) }
+                        aria-label=(language.say(msg::token_close)) { (Icon::Cross) }
                 }
                 (alert(self.problem))
                 @if self.dialog == Dialog::Closed {
@@ -146,52 +145,41 @@ impl TokenDetail<'_> {
             TokenState::Locked => (
                 match &self.locked_until {
                     _ if self.fail_count < self.settings.max_fail_count => {
-                        html! { (language.say("Too many failed attempts from unfamiliar networks. The token still works from familiar ones.",
-                        "Zu viele Fehlversuche aus fremden Netzen. Aus vertrauten Netzen funktioniert das Token weiterhin.")) }
+                        html! { (language.say(msg::token_too_many_failed_attempts)) }
                     }
                     Some(until) => html! {
-                        (say!(language, "{0} failed attempts in a row. Locked until ", "{0} Fehlversuche in Folge. Gesperrt bis ", self.fail_count))
+                        (say!(language, token_fail_count_failed_attempts, fail_count = self.fail_count))
                         (until.render_long(language)) "."
                     },
                     None => {
-                        html! { (say!(language, "{0} failed attempts in a row.", "{0} Fehlversuche in Folge.", self.fail_count)) }
+                        html! { (say!(language, token_fail_count_failed_attempts_in, fail_count = self.fail_count)) }
                     }
                 },
-                html! { @if reset { (self.action_button("main", "unlock", language.say("Unlock", "Entsperren"))) } },
+                html! { @if reset { (self.action_button("main", "unlock", language.say(msg::common_unlock))) } },
             ),
             TokenState::Disabled => (
-                html! { (language.say("This token cannot be used until it is enabled.", "Dieses Token ist erst nach dem Aktivieren nutzbar.")) },
-                html! { @if enable { (self.action_button("main", "enable", language.say("Enable", "Aktivieren"))) } },
+                html! { (language.say(msg::token_token_cannot_used_until)) },
+                html! { @if enable { (self.action_button("main", "enable", language.say(msg::common_enable))) } },
             ),
             TokenState::Lost => (
-                html! { (language.say("This token was reported lost and cannot be used.", "Dieses Token wurde als verloren gemeldet und ist nicht nutzbar.")) },
-                html! { @if enable { (self.dialog_link("", "found", language.say("It was found…", "Wiedergefunden…"))) } },
+                html! { (language.say(msg::token_token_reported_lost_and)) },
+                html! { @if enable { (self.dialog_link("", "found", language.say(msg::token_found))) } },
             ),
-            TokenState::Orphaned => (
-                html! { (language.say("The owner is no longer in the directory.", "Der Besitzer ist nicht mehr im Verzeichnis.")) },
-                html! {},
-            ),
-            TokenState::Suspended => (
-                html! { (language.say("The owner has left, or the token forwards to a stopped one. Delete it, or resume it on the user’s page if they are back.",
-                "Der Besitzer ist ausgeschieden, oder das Token leitet an ein gestopptes weiter. Löschen Sie es, oder lassen Sie es bei einer Rückkehr auf der Benutzerseite wieder zu.")) },
-                html! {},
-            ),
+            TokenState::Orphaned => (html! { (language.say(msg::token_owner_no_longer_in)) }, html! {}),
+            TokenState::Suspended => (html! { (language.say(msg::token_owner_left_or_token)) }, html! {}),
             TokenState::Unassigned => (
-                html! { (language.say("Assign this token to a user.", "Weisen Sie dieses Token einem Benutzer zu.")) },
-                html! { @if self.permissions.assign { (self.dialog_link("main", "assign", language.say("Assign…", "Zuweisen…"))) } },
+                html! { (language.say(msg::token_assign_token_user)) },
+                html! { @if self.permissions.assign { (self.dialog_link("main", "assign", language.say(msg::token_assign))) } },
             ),
             TokenState::Expired
             | TokenState::Expiring
             | TokenState::UsedUp
             | TokenState::NotYetValid
             | TokenState::Corrupt => (
-                html! { (language.say("Check the token’s validity period and usage limits.", "Prüfen Sie Gültigkeit und Limits des Tokens.")) },
-                html! { @if self.permissions.edit { (self.dialog_link("main", "edit", language.say("Edit limits…", "Limits ändern…"))) } },
+                html! { (language.say(msg::token_check_tokens_validity_period)) },
+                html! { @if self.permissions.edit { (self.dialog_link("main", "edit", language.say(msg::common_edit_limits))) } },
             ),
-            TokenState::Pending => (
-                html! { (language.say("The user has not finished setting up this token. If the link or QR code is lost, enroll a new token.", "Die Einrichtung ist noch nicht abgeschlossen. Falls der Link oder QR-Code verloren ist, rollen Sie ein neues Token aus.")) },
-                html! {},
-            ),
+            TokenState::Pending => (html! { (language.say(msg::token_user_not_finished_setting)) }, html! {}),
             TokenState::Ready | TokenState::Unused | TokenState::Forbidden => return html! {},
         };
         let tone = match style {
@@ -213,12 +201,12 @@ impl TokenDetail<'_> {
         html! {
             section {
                 h3 {
-                    @if self.events.may_view_log { (language.say("Recent activity", "Letzte Ereignisse")) }
-                    @else { (language.say("Recent logins", "Letzte Anmeldungen")) }
+                    @if self.events.may_view_log { (language.say(msg::token_recent_activity)) }
+                    @else { (language.say(msg::common_recent_logins)) }
                 }
                 (self.events.render(language, audit_event::list))
                 @if self.events.may_view_log {
-                    p { a href={ "/manage/audit?q=" (url_encode(self.serial)) } { (language.say("All events", "Alle Ereignisse")) } }
+                    p { a href={ "/manage/audit?q=" (url_encode(self.serial)) } { (language.say(msg::common_all_events)) } }
                 }
             }
         }
@@ -237,28 +225,24 @@ impl TokenDetail<'_> {
             ..
         } = self.settings;
         let codes = match step {
-            Some(step) => say!(
-                language,
-                "{digits} digits every {step} seconds",
-                "{digits} Ziffern alle {step} Sekunden"
-            ),
-            None => say!(language, "{digits} digits", "{digits} Ziffern"),
+            Some(step) => say!(language, token_digits_digits_every_step, digits, step),
+            None => say!(language, common_digits_digits, digits),
         };
         let property =
             |name: &str, value: &str| html! { @if !value.is_empty() { dt { (name) } dd { (value) } } };
         html! {
             section {
-                h3 { (language.say("Settings", "Einstellungen")) }
+                h3 { (language.say(msg::common_settings)) }
                 dl.facts {
-                    (property(language.say("Serial", "Seriennummer"), self.serial))
-                    (property(language.say("Description", "Beschreibung"), description))
-                    (property(language.say("Realms", "Realms"), realms))
-                    (property(language.say("Codes", "Codes"), &codes))
-                    @if let Some((_, target)) = target { (property(language.say("Sent to", "Gesendet an"), target)) }
-                    (property(language.say("Valid from (UTC)", "Gültig ab (UTC)"), &valid_from.replace('T', " ")))
-                    (property(language.say("Valid until (UTC)", "Gültig bis (UTC)"), &valid_until.replace('T', " ")))
-                    (property(language.say("Locks after", "Sperrt nach"), &say!(language, "{max_fail_count} failed attempts", "{max_fail_count} Fehlversuchen")))
-                    dt { (language.say("Created", "Angelegt")) } dd { (self.created.render_with_day(language)) }
+                    (property(language.say(msg::common_serial), self.serial))
+                    (property(language.say(msg::common_description), description))
+                    (property(language.say(msg::common_realms), realms))
+                    (property(language.say(msg::common_codes), &codes))
+                    @if let Some((_, target)) = target { (property(language.say(msg::token_sent), target)) }
+                    (property(language.say(msg::token_valid_from_utc), &valid_from.replace('T', " ")))
+                    (property(language.say(msg::token_valid_until_utc), &valid_until.replace('T', " ")))
+                    (property(language.say(msg::token_locks_after), &say!(language, token_max_fail_count_failed, max_fail_count)))
+                    dt { (language.say(msg::token_created)) } dd { (self.created.render_with_day(language)) }
                 }
             }
         }
@@ -280,16 +264,16 @@ impl TokenDetail<'_> {
         let has_owner = self.owner.is_some();
         html! {
             div.buttons {
-                @if edit { (self.dialog_link("", "edit", language.say("Edit…", "Bearbeiten…"))) }
-                @if set_pin { (self.dialog_link("", "pin", language.say("Set PIN…", "PIN setzen…"))) }
-                @if lost && has_owner { (self.dialog_link("", "lost", language.say("Report lost…", "Verlust melden…"))) }
-                @if try_code && self.kind.shows_codes { (self.dialog_link("", "try", language.say("Test a code…", "Code testen…"))) }
-                @if resync { (self.dialog_link("", "resync", language.say("Resync…", "Synchronisieren…"))) }
-                @if disable && self.active { (self.action_button("", "disable", language.say("Disable", "Deaktivieren"))) }
-                @if assign && has_owner { (self.dialog_link("", "assign", language.say("Reassign…", "Neu zuweisen…"))) }
-                @else if assign && self.state != TokenState::Unassigned { (self.dialog_link("", "assign", language.say("Assign…", "Zuweisen…"))) }
-                @if unassign && has_owner { (self.action_button("", "unassign", language.say("Unassign", "Zuweisung aufheben"))) }
-                @if remove { (self.dialog_link("stop", "remove", language.say("Delete…", "Löschen…"))) }
+                @if edit { (self.dialog_link("", "edit", language.say(msg::common_edit))) }
+                @if set_pin { (self.dialog_link("", "pin", language.say(msg::common_set_pin))) }
+                @if lost && has_owner { (self.dialog_link("", "lost", language.say(msg::token_report_lost))) }
+                @if try_code && self.kind.shows_codes { (self.dialog_link("", "try", language.say(msg::common_test_code))) }
+                @if resync { (self.dialog_link("", "resync", language.say(msg::common_resync))) }
+                @if disable && self.active { (self.action_button("", "disable", language.say(msg::common_disable))) }
+                @if assign && has_owner { (self.dialog_link("", "assign", language.say(msg::token_reassign))) }
+                @else if assign && self.state != TokenState::Unassigned { (self.dialog_link("", "assign", language.say(msg::token_assign))) }
+                @if unassign && has_owner { (self.action_button("", "unassign", language.say(msg::common_unassign))) }
+                @if remove { (self.dialog_link("stop", "remove", language.say(msg::common_delete_dialog))) }
             }
         }
     }
@@ -311,65 +295,70 @@ impl TokenDetail<'_> {
         match self.dialog {
             Dialog::Closed => html! {},
             Dialog::Pin => dialog_form(
-                language.say("New PIN", "Neue PIN"),
-                language.say("The PIN is entered before the code.", "Die PIN wird vor dem Code eingegeben."),
+                language.say(msg::common_new_pin),
+                language.say(msg::token_pin_entered_before_code),
                 &html! {
                     (field("pin", "PIN", "", None, &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password" autofocus; }))
-                    p { (self.dialog_link("bare", "no-pin", language.say("Remove the PIN…", "PIN entfernen…"))) }
+                    p { (self.dialog_link("bare", "no-pin", language.say(msg::token_remove_pin))) }
                 },
-                ("main", "pin", language.say("Save", "Speichern")),
+                ("main", "pin", language.say(msg::common_save)),
             ),
             Dialog::RemovePin => dialog_form(
-                language.say("Remove the PIN?", "PIN entfernen?"),
-                language.say("Where no password is required, the code alone is then accepted.", "Wo kein Passwort verlangt wird, genügt dann der Code allein."),
+                language.say(msg::token_remove_pin_sentence),
+                language.say(msg::token_where_no_password_required),
                 &html! {},
-                ("stop", "no-pin", language.say("Remove", "Entfernen")),
+                ("stop", "no-pin", language.say(msg::common_remove_label)),
             ),
-            Dialog::Edit => dialog_form(language.say("Settings", "Einstellungen"), "", &self.fields(language), ("main", "edit", language.say("Save", "Speichern"))),
+            Dialog::Edit => dialog_form(
+                language.say(msg::common_settings),
+                "",
+                &self.fields(language),
+                ("main", "edit", language.say(msg::common_save)),
+            ),
             Dialog::Found => dialog_form(
-                language.say("Enable a lost token?", "Verlorenes Token aktivieren?"),
-                language.say(
-                    "Anyone who has the device can use it again. Continue only if its owner has it back, then delete any temporary replacement.",
-                    "Wer das Gerät hat, kann es dann wieder verwenden. Fahren Sie nur fort, wenn der Besitzer es zurückhat, und löschen Sie danach einen vorläufigen Ersatz.",
-                ),
+                language.say(msg::token_enable_lost_token),
+                language.say(msg::token_anyone_who_device_can),
                 &html! {},
-                ("stop", "found", language.say("Enable", "Aktivieren")),
+                ("stop", "found", language.say(msg::common_enable)),
             ),
             Dialog::TestCode => dialog_form(
-                language.say("Test a code", "Code testen"),
-                language.say(
-                    "Enter the token’s current code. This does not log anyone in or count as a failed attempt.",
-                    "Geben Sie den aktuellen Code des Tokens ein. Das zählt weder als Anmeldung noch als Fehlversuch.",
+                language.say(msg::token_test_code),
+                language.say(msg::token_enter_tokens_current_code),
+                &field(
+                    "code",
+                    "Code",
+                    "",
+                    None,
+                    &html! { input.input name="code" id="code" inputmode="numeric" autocomplete="off" autofocus; },
                 ),
-                &field("code", "Code", "", None, &html! { input.input name="code" id="code" inputmode="numeric" autocomplete="off" autofocus; }),
-                ("main", "try", language.say("Test", "Testen")),
+                ("main", "try", language.say(msg::common_test)),
             ),
             Dialog::Resync => dialog_form(
-                language.say("Resync token", "Token synchronisieren"),
-                language.say("Enter two consecutive codes from the token.", "Geben Sie zwei Codes ein, die das Gerät nacheinander zeigt."),
+                language.say(msg::token_resync_token),
+                language.say(msg::token_enter_two_consecutive_codes),
                 &html! {
-                    (field("otp1", language.say("First code", "Erster Code"), "", None, &html! { input.input name="otp1" id="otp1" inputmode="numeric" autocomplete="off" autofocus; }))
-                    (field("otp2", language.say("Next code", "Nächster Code"), "", None, &html! { input.input name="otp2" id="otp2" inputmode="numeric" autocomplete="off"; }))
+                    (field("otp1", language.say(msg::token_first_code), "", None, &html! { input.input name="otp1" id="otp1" inputmode="numeric" autocomplete="off" autofocus; }))
+                    (field("otp2", language.say(msg::common_next_code), "", None, &html! { input.input name="otp2" id="otp2" inputmode="numeric" autocomplete="off"; }))
                 },
-                ("main", "resync", language.say("Resync", "Synchronisieren")),
+                ("main", "resync", language.say(msg::common_resync_label)),
             ),
-            Dialog::Assign => dialog_form(language.say("Assign token", "Token zuweisen"), "", &self.owner_fields(language), ("main", "assign", language.say("Assign", "Zuweisen"))),
+            Dialog::Assign => dialog_form(
+                language.say(msg::token_assign_token),
+                "",
+                &self.owner_fields(language),
+                ("main", "assign", language.say(msg::common_assign)),
+            ),
             Dialog::Remove => dialog_form(
-                &say!(language, "Delete {0}?", "{0} löschen?", self.serial),
+                &say!(language, token_delete_serial, serial = self.serial),
                 &self.removal_warning(language),
                 &html! {},
-                ("stop", "remove", language.say("Delete", "Löschen")),
+                ("stop", "remove", language.say(msg::common_delete)),
             ),
         }
     }
 
     fn removal_warning(&self, language: Language) -> String {
-        let effect = self.owner.map_or("", |_| {
-            language.say(
-                "The owner will no longer be able to log in with it. ",
-                "Der Besitzer kann sich dann nicht mehr damit anmelden. ",
-            )
-        });
+        let effect = self.owner.map_or("", |_| language.say(msg::token_owner_will_no_longer));
         let exemption = self.owner.map(|_| format!("{} ", last_token_notice(language))).unwrap_or_default();
         format!("{effect}{exemption}{}", undo_notice(language, self.undo_days))
     }
@@ -380,9 +369,9 @@ impl TokenDetail<'_> {
         html! {
             @if let Some(Owner { name, .. }) = self.owner {
                 (hidden_input("reassign", "true"))
-                p { (say!(language, "{name} will no longer be able to log in with this token.", "{name} kann sich dann nicht mehr mit diesem Token anmelden.")) }
+                p { (say!(language, token_name_will_no_longer, name)) }
             }
-            (field("user", language.say("Username", "Benutzername"), "", None, &html! { input.input name="user" id="user" value=(login) autocomplete="off" autocapitalize="none" autofocus; }))
+            (field("user", language.say(msg::common_username), "", None, &html! { input.input name="user" id="user" value=(login) autocomplete="off" autocapitalize="none" autofocus; }))
             (field("realm", "Realm", "", None, &dropdown("realm", &realms, realm)))
         }
     }
@@ -397,28 +386,28 @@ impl TokenDetail<'_> {
         };
         let chosen: Vec<&str> = settings.realms.split(',').map(str::trim).collect();
         html! {
-            (field("description", language.say("Description", "Beschreibung"), "", None, &text("description", "text", &settings.description)))
+            (field("description", language.say(msg::common_description), "", None, &text("description", "text", &settings.description)))
             fieldset {
                 legend.label { "Realms" }
                 @for realm in self.realms { (checkbox("realms[]", realm, chosen.contains(&realm.as_str()), realm)) }
             }
             // `admin/set` can change a phone number, but not an email address.
             @if let Some((name, target)) = settings.target.as_ref().filter(|(name, _)| name == "phone") {
-                (field(name, language.say("Send codes to", "Codes senden an"), "", None, &text(name, "text", target)))
+                (field(name, language.say(msg::token_send_codes), "", None, &text(name, "text", target)))
             }
             div.pair {
-                (datetime("starts", language.say("Valid from (UTC)", "Gültig ab (UTC)"), &settings.valid_from))
-                (datetime("ends", language.say("Valid until (UTC)", "Gültig bis (UTC)"), &settings.valid_until))
+                (datetime("starts", language.say(msg::token_valid_from_utc), &settings.valid_from))
+                (datetime("ends", language.say(msg::token_valid_until_utc), &settings.valid_until))
             }
             details {
-                summary { (language.say("Limits and windows", "Limits und Toleranzen")) }
-                (number("maxfailcount", language.say("Maximum failed attempts", "Maximale Fehlversuche"), "", &settings.max_fail_count.to_string()))
-                (number("otplen", language.say("Code length", "Code-Länge"), "", &settings.digits.to_string()))
-                (number("counterwindow", language.say("Look-ahead window", "Zählerfenster"), "", &settings.window.to_string()))
-                (number("syncwindow", language.say("Resync window", "Sync-Fenster"), "", &settings.sync_window.to_string()))
-                (number("countauthmax", language.say("Maximum logins", "Limit für Anmeldungen"), language.say("Leave empty for no limit", "Leer lassen für unbegrenzt"), &settings.max_logins))
-                (number("countauthsuccessmax", language.say("Maximum successful logins", "Limit für erfolgreiche Anmeldungen"), language.say("Leave empty for no limit", "Leer lassen für unbegrenzt"), &settings.max_successes))
-                @if let Some(step) = &settings.step { (number("timestep", language.say("Time step (seconds)", "Zeitschritt (Sekunden)"), "", step)) }
+                summary { (language.say(msg::token_limits_and_windows)) }
+                (number("maxfailcount", language.say(msg::common_maximum_failed_attempts), "", &settings.max_fail_count.to_string()))
+                (number("otplen", language.say(msg::common_code_length), "", &settings.digits.to_string()))
+                (number("counterwindow", language.say(msg::common_look_ahead_window), "", &settings.window.to_string()))
+                (number("syncwindow", language.say(msg::common_resync_window), "", &settings.sync_window.to_string()))
+                (number("countauthmax", language.say(msg::token_maximum_logins), language.say(msg::token_leave_empty_for_no), &settings.max_logins))
+                (number("countauthsuccessmax", language.say(msg::token_maximum_successful_logins), language.say(msg::token_leave_empty_for_no), &settings.max_successes))
+                @if let Some(step) = &settings.step { (number("timestep", language.say(msg::common_time_step_seconds), "", step)) }
             }
         }
     }

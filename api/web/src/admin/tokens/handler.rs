@@ -15,6 +15,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::settings::LastAccess;
 use tessera_core::user::RealmName;
+use tessera_texts::msg;
 
 use super::detail::{Dialog, TokenDetail};
 use super::row::{self, user_url};
@@ -72,10 +73,9 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
         "assign" => actions::assign(call, serial).await?,
         "resync" => {
             if !actions::resync(call, serial).await? {
-                return Err(actions::invalid(call.page_request.language.say(
-                    "These are not two consecutive codes from this token.",
-                    "Das sind nicht zwei aufeinanderfolgende Codes dieses Tokens.",
-                )));
+                return Err(actions::invalid(
+                    call.page_request.language.say(msg::token_these_not_two_consecutive),
+                ));
             }
         }
         "try" => actions::test_code(call, serial).await?,
@@ -248,7 +248,7 @@ impl Search {
             permissions: token_permissions(ctx, None),
             csrf: &ctx.csrf,
         };
-        let title = if open.is_empty() { language.say("Tokens", "Token") } else { open };
+        let title = if open.is_empty() { language.say(msg::common_tokens) } else { open };
         ctx.page_with_flash(call, title, &content.render(language, pane))
     }
 }

@@ -1,8 +1,7 @@
 //! The page shown after an enrollment link has been created.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Language, msg, say};
 
 use crate::components::{Icon, Timestamp};
 
@@ -17,21 +16,19 @@ pub(crate) fn link_page(
     html! {
         div.work.person {
             @if let Some(address) = sent_to {
-                header.head { h1 { (say!(language, "Link sent to {address}", "Link an {address} gesendet")) } }
+                header.head { h1 { (say!(language, token_link_sent_address, address)) } }
             } @else {
-                header.head { h1 { (language.say("Share this link with the user", "Geben Sie diesen Link selbst weiter")) } }
-                p.soft { (language.say("The link was not sent. Sending requires the user’s email address and a working email provider.",
-                    "Der Link wurde nicht gesendet. Dafür sind die E-Mail-Adresse des Benutzers und ein \
-                     funktionierender E-Mail-Anbieter nötig.")) }
+                header.head { h1 { (language.say(msg::token_share_link_with_user)) } }
+                p.soft { (language.say(msg::token_link_not_sent_sending)) }
                 @if link.starts_with('/') {
-                    p { (language.say("Put this server’s address before it, or copy ", "Stellen Sie die Adresse dieses Servers voran, oder kopieren Sie "))
-                        a href=(link) { (language.say("this link", "diesen Link")) } "." }
+                    p { (language.say(msg::token_put_servers_address_before))
+                        a href=(link) { (language.say(msg::token_link)) } "." }
                 }
                 p.code.secret data-secret { (link) }
             }
-            p { (language.say("The link can be used once and is valid until ", "Der Einmal-Link ist gültig bis ")) (until.render_long(language)) ". "
-                (language.say("To revoke it, delete the token.", "Um ihn zu widerrufen, löschen Sie das Token.")) }
-            p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
+            p { (language.say(msg::token_link_can_used_once)) (until.render_long(language)) ". "
+                (language.say(msg::token_revoke_delete_token)) }
+            p { a.button.main href=(back) { (Icon::Check) (language.say(msg::common_done)) } }
         }
     }
 }

@@ -1,12 +1,11 @@
 //! Converts tokens into page data.
 
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::record::InfoValue;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::time::validity_date::parse_validity;
 use tessera_core::user::UserEntry;
+use tessera_texts::{Language, msg, say};
 
 use crate::components::form::url_encode;
 
@@ -67,7 +66,7 @@ pub(crate) fn owner(language: Language, token: &TokenRow) -> Option<Owner> {
     let login = token.user.username.as_str();
     let realms: Vec<&str> = token.realms.iter().map(|realm| realm.as_str()).collect();
     if token.user.is_unavailable {
-        let name = language.say("Resolver unavailable", "Resolver nicht verfügbar").to_owned();
+        let name = language.say(msg::token_resolver_unavailable).to_owned();
         return Some(Owner { name, realm: realms.join(", "), address: String::new() });
     }
     if token.is_orphaned() {
@@ -88,8 +87,8 @@ pub(crate) fn owner(language: Language, token: &TokenRow) -> Option<Owner> {
 
 pub(crate) fn former_user(language: Language, login: Option<&str>) -> String {
     match login {
-        Some(login) => say!(language, "{login} (former user)", "{login} (ehemaliger Benutzer)"),
-        None => language.say("Former user", "Ehemaliger Benutzer").to_owned(),
+        Some(login) => say!(language, token_login_former_user, login),
+        None => language.say(msg::token_former_user).to_owned(),
     }
 }
 

@@ -1,12 +1,11 @@
 //! Renders the token list.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::{StateCounts, TokenState};
 use tessera_core::decide::users::search::UserSearchHit;
 use tessera_core::time::UnixMillis;
+use tessera_texts::{Language, msg, say};
 
 use super::row::{entry_name, owner, user_url};
 use crate::components::pager::Pager;
@@ -38,8 +37,7 @@ impl TokenPermissions {
     pub(crate) fn remark(self, language: Language) -> Html {
         html! {
             @if self.is_protected {
-                p.soft { (language.say("This administrator has permissions that you lack, so you cannot change their tokens.",
-                    "Dieser Administrator hat Rechte, die Ihnen fehlen. Daher können Sie seine Token nicht ändern.")) }
+                p.soft { (language.say(msg::token_administrator_permissions_lack_so)) }
             }
         }
     }
@@ -72,8 +70,7 @@ pub(crate) fn unreachable_note(language: Language, resolvers: &[String]) -> Html
     html! {
         @for resolver in resolvers {
             p.soft.small {
-                (say!(language, "The resolver {resolver} is unreachable, so its users are not shown.",
-                    "Der Resolver {resolver} ist nicht erreichbar. Seine Benutzer werden nicht angezeigt."))
+                (say!(language, token_resolver_resolver_unreachable_so, resolver))
             }
         }
     }
@@ -81,9 +78,8 @@ pub(crate) fn unreachable_note(language: Language, resolvers: &[String]) -> Html
 
 pub(crate) fn add_resolver_prompt(language: Language) -> Html {
     html! {
-        p.soft { (language.say("Add a resolver to connect your user directory, then enroll a token.",
-            "Binden Sie Ihre Benutzer über einen Resolver an und rollen Sie dann ein Token aus.")) }
-        div.buttons { (button("main", "/manage/stores/new", None, language.say("Add a resolver", "Resolver hinzufügen"))) }
+        p.soft { (language.say(msg::token_add_resolver_connect_user)) }
+        div.buttons { (button("main", "/manage/stores/new", None, language.say(msg::common_add_resolver))) }
     }
 }
 
@@ -103,18 +99,18 @@ impl TokensPage<'_> {
             div.with-pane {
                 div.work {
                     div.head {
-                        h1 { (language.say("Tokens", "Token")) }
+                        h1 { (language.say(msg::common_tokens)) }
                         div.buttons {
-                            (button("", "/manage/undo", None, language.say("Recent changes", "Letzte Änderungen")))
+                            (button("", "/manage/undo", None, language.say(msg::common_recent_changes)))
                             @if self.permissions.import {
-                                (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import", "Importieren")))
+                                (button("", "/manage/tokens/import", Some(Icon::Import), language.say(msg::common_import)))
                             }
                             @if self.permissions.enroll {
-                                (button(if self.needs_resolver { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), language.say("New token", "Neues Token")))
+                                (button(if self.needs_resolver { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), language.say(msg::common_new_token)))
                             }
                         }
                     }
-                    (search(language, "/manage/tokens", (self.query, pane.is_none()), language.say("Name, serial or current code", "Name, Seriennummer oder Code")))
+                    (search(language, "/manage/tokens", (self.query, pane.is_none()), language.say(msg::common_name_serial_or_current)))
                     div #found {
                         (self.filter_chips(language))
                         (self.user_list(language))
@@ -129,13 +125,13 @@ impl TokensPage<'_> {
 
     fn filter_chips(&self, language: Language) -> Html {
         html! {
-            nav.chips aria-label=(language.say("Filter", "Filter")) {
+            nav.chips aria-label=(language.say(msg::common_filter)) {
                 @for filter in [None].into_iter().chain(TokenState::COUNTED.map(Some)) {
                     @let (count, current) = (self.counts.get(filter), filter == self.filter);
                     // The count of ready tokens includes those whose owners have left unnoticed.
                     @if current || filter.is_none() || (count > 0 && filter != Some(TokenState::Ready)) {
                         a.chip href=(self.url(filter)) aria-current=[current.then_some("true")] data-part="found" {
-                            (filter.map_or(language.say("All", "Alle"), |state| state_label(language, state).1)) " " span { (language.number(count)) }
+                            (filter.map_or(language.say(msg::common_all), |state| state_label(language, state).1)) " " span { (language.number(count)) }
                         }
                     }
                 }
@@ -146,7 +142,7 @@ impl TokensPage<'_> {
     fn user_list(&self, language: Language) -> Html {
         html! {
             @if !self.users.is_empty() {
-                ul.people aria-label=(language.say("Users", "Benutzer")) {
+                ul.people aria-label=(language.say(msg::common_users)) {
                     @for user in self.users.iter().take(MAX_LISTED_USERS) {
                         li { a href=(user_url(user.realm.as_str(), &user.entry.login)) {
                             (Icon::People) b { (entry_name(&user.entry)) } " " span.soft { (user.entry.login) "@" (user.realm) }
@@ -155,12 +151,12 @@ impl TokensPage<'_> {
                 }
             }
             @if let Some(problem) = &self.otp_problem {
-                p.soft.small { (say!(language, "The search by code failed: {problem}", "Die Suche nach dem Code ist fehlgeschlagen: {problem}")) }
+                p.soft.small { (say!(language, token_search_by_code_failed, problem)) }
             }
             @if self.users_pending {
                 p.soft.small {
                     a data-late data-part="found" href={ (self.url(self.filter)) "&wait=true" } {
-                        (language.say("Still searching resolvers…", "Resolver werden noch durchsucht…"))
+                        (language.say(msg::token_still_searching_resolvers))
                     }
                 }
             }
@@ -180,10 +176,10 @@ impl TokensPage<'_> {
                     (self.pager.links(language, &format!("{}&page=", self.url(self.filter))))
                     @if !self.rows.is_empty() {
                         span.keys {
-                            kbd { "↑" } " " kbd { "↓" } (language.say(" move ", " bewegen "))
-                            kbd { "x" } (language.say(" select ", " auswählen "))
-                            kbd { "↵" } (language.say(" open ", " öffnen "))
-                            button.plain type="button" popovertarget="shortcuts" { kbd { "?" } (language.say(" shortcuts", " Tastenkürzel")) }
+                            kbd { "↑" } " " kbd { "↓" } (language.say(msg::token_move))
+                            kbd { "x" } (language.say(msg::token_select))
+                            kbd { "↵" } (language.say(msg::token_open))
+                            button.plain type="button" popovertarget="shortcuts" { kbd { "?" } (language.say(msg::token_shortcuts)) }
                         }
                     }
                 }
@@ -197,13 +193,13 @@ impl TokensPage<'_> {
         html! {
             @if !self.rows.is_empty() {
                 p.soft.small {
-                    a href="/manage/tokens?q=/:orphaned:/" { (language.say("Find orphaned tokens", "Verwaiste Token suchen")) }
-                    " · " a href="/manage/tokens?q=/:suspended:/" { (language.say("Find suspended tokens", "Ausgesetzte Token suchen")) }
+                    a href="/manage/tokens?q=/:orphaned:/" { (language.say(msg::token_find_orphaned_tokens)) }
+                    " · " a href="/manage/tokens?q=/:suspended:/" { (language.say(msg::token_find_suspended_tokens)) }
                     @if self.records_last_login {
                         " · "
-                        a href="/manage/tokens?q=/:unused+180d:/" { (language.say("Find unused tokens", "Ungenutzte Token suchen")) }
+                        a href="/manage/tokens?q=/:unused+180d:/" { (language.say(msg::token_find_unused_tokens)) }
                     }
-                    @if self.may_review_leavers { " · " a href="/manage/leavers" { (language.say("Review leavers", "Token-Bereinigung prüfen")) } }
+                    @if self.may_review_leavers { " · " a href="/manage/leavers" { (language.say(msg::token_review_leavers)) } }
                 }
             }
         }
@@ -214,8 +210,8 @@ impl TokensPage<'_> {
         html! {
             @if !self.records_last_login && !self.rows.is_empty() {
                 p.soft.small {
-                    (language.say("Last login times are not recorded. ", "Die letzte Anmeldung wird nicht gespeichert. "))
-                    a href="/manage/settings?q=token.last_access" { (language.say("Change this setting", "Einstellung ändern")) }
+                    (language.say(msg::common_last_login_times_not))
+                    a href="/manage/settings?q=token.last_access" { (language.say(msg::common_change_setting)) }
                 }
             }
         }
@@ -225,24 +221,21 @@ impl TokensPage<'_> {
         html! {
             div.empty {
                 @if self.query.is_empty() && self.filter.is_none() {
-                    h2 { (language.say("No tokens yet", "Noch keine Token")) }
+                    h2 { (language.say(msg::token_no_tokens_yet)) }
                     @if self.needs_resolver { (add_resolver_prompt(language)) }
                     @else {
-                        p.soft { (language.say("Import your vendor’s token file, or enroll your first token.",
-                            "Importieren Sie die Token-Datei Ihres Lieferanten oder rollen Sie das erste Token aus.")) }
+                        p.soft { (language.say(msg::token_import_vendors_token_file)) }
                     }
                     p.soft {
-                        (language.say("Coming from LinOTP, privacyIDEA or eduMFA? Keep your tokens and PINs with ",
-                            "Sie wechseln von LinOTP, privacyIDEA oder eduMFA? Übernehmen Sie Token und PINs mit "))
+                        (language.say(msg::token_coming_from_linotp_privacyidea))
                         code { "tessera migrate" }
-                        (language.say(". The guide is in ", ". Die Anleitung steht in "))
+                        (language.say(msg::token_guide_in))
                         code { "docs/get-started/migrate.md" } "."
                     }
                 } @else {
-                    h2 { (language.say("No matching tokens", "Keine Treffer")) }
+                    h2 { (language.say(msg::token_no_matching_tokens)) }
                     @if !self.query.is_empty() {
-                        p.soft { (language.say("The search covers serials, descriptions, owners and current codes.",
-                            "Gesucht wird in Seriennummern, Beschreibungen, Besitzern und aktuellen Codes.")) }
+                        p.soft { (language.say(msg::token_search_covers_serials_descriptions)) }
                     }
                 }
             }
@@ -252,15 +245,15 @@ impl TokensPage<'_> {
     fn table(&self, language: Language) -> Html {
         html! {
             table.table.tokens {
-                caption.hidden { (language.say("Tokens, locked ones first", "Token, gesperrte zuerst")) }
+                caption.hidden { (language.say(msg::token_tokens_locked_ones_first)) }
                 thead {
                     tr {
-                        th { span.check { input type="checkbox" data-all aria-label=(language.say("Select all on this page", "Alle auf dieser Seite auswählen")); } }
-                        th { (language.say("Owner", "Besitzer")) }
-                        th { (language.say("Token", "Token")) }
-                        th.serial { (language.say("Serial", "Seriennummer")) }
-                        th { (language.say("Status", "Status")) }
-                        @if self.records_last_login { th.end.when { (language.say("Last login", "Letzte Anmeldung")) } }
+                        th { span.check { input type="checkbox" data-all aria-label=(language.say(msg::token_select_all_on_page)); } }
+                        th { (language.say(msg::token_owner)) }
+                        th { (language.say(msg::common_token)) }
+                        th.serial { (language.say(msg::common_serial)) }
+                        th { (language.say(msg::common_status)) }
+                        @if self.records_last_login { th.end.when { (language.say(msg::common_last_login)) } }
                     }
                 }
                 tbody { @for row in self.rows { (self.row(language, row)) } }
@@ -274,10 +267,10 @@ impl TokensPage<'_> {
         if !self.query.is_empty() || self.filter.is_some() || self.pager.page > 1 {
             address = format!("{address}?{}", list_query(self.query, self.filter, self.pager.page));
         }
-        let select = say!(language, "Select {serial}", "{serial} auswählen");
+        let select = say!(language, token_select_serial, serial);
         let (name, realm) = match &owner {
             Some(owner) => (owner.name.as_str(), owner.realm.as_str()),
-            None => (language.say("No owner", "Kein Besitzer"), ""),
+            None => (language.say(msg::token_no_owner), ""),
         };
         html! {
             tr aria-selected=[(serial == self.open_serial).then_some("true")] {
@@ -300,21 +293,21 @@ impl TokensPage<'_> {
         };
         let TokenPermissions { may_reset: reset, enable, disable, unassign, remove, .. } = self.permissions;
         html! {
-            aside.pane.selected aria-label=(language.say("Selected tokens", "Ausgewählte Token")) {
-                header.title { h2 { span data-count {} (language.say("Selected", "Ausgewählt")) } }
+            aside.pane.selected aria-label=(language.say(msg::token_selected_tokens)) {
+                header.title { h2 { span data-count {} (language.say(msg::token_selected)) } }
                 @if self.pager.total > self.pager.size {
                     label.tick {
                         input type="checkbox" name="all" value="true" form="list";
-                        (say!(language, "All {0} matching tokens", "Alle {0} Treffer", language.number(self.pager.total)))
+                        (say!(language, token_all_count_matching_tokens, count = self.pager.total))
                     }
                 }
                 div.stack {
-                    (action_button(reset, "unlock", language.say("Unlock", "Entsperren")))
-                    (action_button(disable, "ask-disable", language.say("Disable…", "Deaktivieren…")))
-                    (action_button(enable, "ask-enable", language.say("Enable…", "Aktivieren…")))
-                    (action_button(unassign, "ask-unassign", language.say("Unassign…", "Zuweisung aufheben…")))
+                    (action_button(reset, "unlock", language.say(msg::common_unlock)))
+                    (action_button(disable, "ask-disable", language.say(msg::common_disable_dialog)))
+                    (action_button(enable, "ask-enable", language.say(msg::common_enable_dialog)))
+                    (action_button(unassign, "ask-unassign", language.say(msg::token_unassign_dialog)))
                 }
-                @if remove { div { button.button.stop form="list" name="action" value="ask-remove" { (language.say("Delete…", "Löschen…")) } } }
+                @if remove { div { button.button.stop form="list" name="action" value="ask-remove" { (language.say(msg::common_delete_dialog)) } } }
             }
         }
     }
@@ -331,7 +324,7 @@ pub(crate) fn search(
         form.filters role="search" action=(address) data-live="found" {
             div.search {
                 (Icon::Search)
-                input.input type="search" name="q" value=(query) aria-label=(language.say("Search", "Suchen")) placeholder=(hint)
+                input.input type="search" name="q" value=(query) aria-label=(language.say(msg::common_search)) placeholder=(hint)
                     autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[has_focus && query.is_empty()];
                 kbd aria-hidden="true" { "/" }
             }

@@ -15,6 +15,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
+use tessera_texts::msg;
 use tracing::Instrument as _;
 
 use super::list::{ListPage, title};
@@ -56,7 +57,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn review(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     let mut filter = read_filter(&call.params)?;
-    let heading = ctx.language.say("Undo changes", "Änderungen rückgängig machen");
+    let heading = ctx.language.say(msg::undo_undo_changes);
     if call.params.has("action") {
         call.extend_timeout(RESTORE_TIMEOUT);
         // Run in a separate task so that the restore continues if the request is cancelled.

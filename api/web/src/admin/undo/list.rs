@@ -1,13 +1,12 @@
 //! Renders the list of recent token changes.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::undo::filter::UndoFilter;
 use tessera_core::decide::undo::list::{OperationList, OperationSummary};
 use tessera_core::record::UndoAction;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::Serial;
+use tessera_texts::{Language, msg, say};
 
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{dropdown, text, url_encode};
@@ -15,7 +14,7 @@ use crate::components::{Note, Tone, button, field};
 use crate::layout::Section;
 
 pub(super) fn title(language: Language) -> &'static str {
-    language.say("Recent changes", "Letzte Änderungen")
+    language.say(msg::common_recent_changes)
 }
 
 /// Returns the parameters that select the same changes as `filter`.
@@ -39,22 +38,17 @@ fn review_url(filter: &UndoFilter) -> String {
 
 fn action_label(language: Language, action: UndoAction) -> &'static str {
     match action {
-        UndoAction::Remove => language.say("deleted", "gelöscht"),
-        UndoAction::Disable => language.say("disabled", "deaktiviert"),
-        UndoAction::Unassign => language.say("unassigned", "nicht mehr zugewiesen"),
-        UndoAction::Reassign => language.say("reassigned", "neu zugewiesen"),
-        UndoAction::SetRealms => language.say("moved to other realms", "in andere Realms verschoben"),
-        UndoAction::Replace => language.say("replaced by an import", "durch einen Import ersetzt"),
+        UndoAction::Remove => language.say(msg::common_deleted),
+        UndoAction::Disable => language.say(msg::common_disabled_inline),
+        UndoAction::Unassign => language.say(msg::common_unassigned),
+        UndoAction::Reassign => language.say(msg::undo_reassigned),
+        UndoAction::SetRealms => language.say(msg::undo_moved_other_realms),
+        UndoAction::Replace => language.say(msg::undo_replaced_by_import),
     }
 }
 
 pub(super) fn token_count(language: Language, count: u64) -> String {
-    let number = language.number(count);
-    if count == 1 {
-        say!(language, "{number} token", "{number} Token")
-    } else {
-        say!(language, "{number} tokens", "{number} Token")
-    }
+    say!(language, common_token_count, count)
 }
 
 pub(super) fn describe(language: Language, summary: &OperationSummary) -> Html {
@@ -90,40 +84,30 @@ impl ListPage<'_> {
                 (self.search_form(language))
                 @if self.may_undo && is_range && list.changes > 1 {
                     div.buttons { (button("main", &review_url(self.filter), None,
-                        &say!(language, "Undo all {total} changes…", "Alle {total} rückgängig machen…"))) }
+                        &say!(language, undo_undo_all_total_changes, total))) }
                 }
                 @if list.operations.is_empty() {
-                    div.empty { h2 { (language.say("No changes found", "Keine Änderungen gefunden")) } }
+                    div.empty { h2 { (language.say(msg::undo_no_changes_found)) } }
                 } @else {
                     ul.card.lines { @for summary in &list.operations { (self.row(language, summary)) } }
                 }
                 @if listed < list.changes {
-                    p.soft { (say!(language, "Showing the newest {shown} of {total} changes.", "Die neuesten {shown} von {total} Änderungen.")) }
+                    p.soft { (say!(language, undo_showing_newest_shown_total, shown, total)) }
                 }
             }
         }
     }
 
     fn retention(&self, language: Language) -> Html {
-        let period = match self.list.retention_days {
-            1 => language.say("one day", "einen Tag").to_owned(),
-            days => say!(language, "{days} days", "{days} Tage"),
-        };
+        let period = say!(language, undo_count_days, count = self.list.retention_days);
         let text = if self.list.retention_days == 0 {
-            language.say(
-                "Undo is turned off in the settings.",
-                "Die Funktion ist in den Einstellungen ausgeschaltet.",
-            )
+            language.say(msg::undo_undo_turned_off_in)
         } else if self.list.is_full {
-            language.say(
-                "The limit on kept changes has been reached. Raise it in the settings.",
-                "Das Limit für aufbewahrte Änderungen ist erreicht. Erhöhen Sie es in den Einstellungen.",
-            )
+            language.say(msg::undo_limit_on_kept_changes)
         } else {
-            return html! { p.soft { (say!(language, "Deleted, disabled, unassigned and moved tokens can be restored for {period}.",
-            "Gelöschte, deaktivierte, entzogene und verschobene Token lassen sich {period} lang wiederherstellen.")) } };
+            return html! { p.soft { (say!(language, undo_deleted_disabled_unassigned_and, period)) } };
         };
-        let title = language.say("New changes cannot be undone", "Neue Änderungen sind endgültig");
+        let title = language.say(msg::undo_new_changes_cannot_undone);
         Note { tone: Tone::Warn, title, text, buttons: None }.inline()
     }
 
@@ -131,22 +115,21 @@ impl ListPage<'_> {
         let filter = self.filter;
         let input = |name, label, kind, value: &str| field(name, label, "", None, &text(name, kind, value));
         let time = |at: Option<UnixMillis>| at.map(|at| at.format("%FT%H:%M")).unwrap_or_default();
-        let mut kinds = vec![("", language.say("any", "alle"))];
+        let mut kinds = vec![("", language.say(msg::undo_any))];
         kinds.extend(UndoAction::ALL.map(|action| (action.name(), action_label(language, action))));
         html! {
             details open[*filter != UndoFilter::default()] {
-                summary { (language.say("Find a token or a script’s changes", "Token oder Änderungen eines Skripts finden")) }
+                summary { (language.say(msg::undo_find_token_or_scripts)) }
                 form.card.stack method="get" action="/manage/undo" {
-                    p.soft { (language.say("To undo many separate changes at once, enter the administrator and a start time.",
-                        "Um viele einzelne Änderungen auf einmal rückgängig zu machen, geben Sie Administrator und Beginn an.")) }
+                    p.soft { (language.say(msg::undo_undo_many_separate_changes)) }
                     div.undo-filter {
                         (input("administrator", "Administrator", "text", filter.administrator.as_deref().unwrap_or_default()))
-                        (field("change", language.say("Change", "Änderung"), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
-                        (input("from", language.say("From (UTC)", "Ab (UTC)"), "datetime-local", &time(filter.since)))
-                        (input("to", language.say("Before (UTC)", "Vor (UTC)"), "datetime-local", &time(filter.before)))
-                        (input("serial", language.say("Serial", "Seriennummer"), "text", filter.serial.as_ref().map_or("", Serial::as_str)))
+                        (field("change", language.say(msg::undo_change), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
+                        (input("from", language.say(msg::undo_from_utc), "datetime-local", &time(filter.since)))
+                        (input("to", language.say(msg::undo_before_utc), "datetime-local", &time(filter.before)))
+                        (input("serial", language.say(msg::common_serial), "text", filter.serial.as_ref().map_or("", Serial::as_str)))
                     }
-                    div.buttons { button.button { (language.say("Find changes", "Änderungen suchen")) } }
+                    div.buttons { button.button { (language.say(msg::undo_find_changes)) } }
                 }
             }
         }
@@ -164,9 +147,9 @@ impl ListPage<'_> {
                 (describe(language, summary))
                 div.buttons {
                     @if let (true, UndoAction::Remove, [serial]) = (self.may_purge, summary.action, summary.serials.as_slice()) {
-                        (button("stop", &format!("/manage/undo/purge?serial={}", url_encode(serial.as_str())), None, language.say("Purge…", "Endgültig löschen…")))
+                        (button("stop", &format!("/manage/undo/purge?serial={}", url_encode(serial.as_str())), None, language.say(msg::undo_purge)))
                     }
-                    @if self.may_undo { (button("", &review_url(&filter), None, language.say("Undo…", "Rückgängig…"))) }
+                    @if self.may_undo { (button("", &review_url(&filter), None, language.say(msg::common_undo))) }
                 }
             }
         }

@@ -1,12 +1,11 @@
 //! Renders the preview and the result of a restore, and the confirmation of a purge.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::undo::filter::UndoFilter;
 use tessera_core::decide::undo::list::OperationList;
 use tessera_core::decide::undo::outcome::{SkipReason, TokenOutcome};
 use tessera_core::decide::undo::restore::RestoredBatch;
+use tessera_texts::{Language, msg, say};
 
 use super::list::{describe, parameters, title, token_count};
 use crate::components::breadcrumbs::breadcrumbs;
@@ -32,27 +31,23 @@ pub(super) struct PreviewPage<'a> {
 impl PreviewPage<'_> {
     pub(super) fn render(&self, language: Language, heading: &str) -> Html {
         if self.batch.tokens.is_empty() {
-            let title = language.say("Nothing to undo", "Nichts rückgängig zu machen");
-            let text = language.say(
-                "These changes have expired, have already been undone, or were not kept.",
-                "Diese Änderungen sind abgelaufen, wurden schon rückgängig gemacht oder nicht aufbewahrt.",
-            );
+            let title = language.say(msg::undo_nothing_undo);
+            let text = language.say(msg::undo_these_changes_expired_already);
             return page(language, heading, &Note { tone: Tone::Info, title, text, buttons: None }.inline());
         }
         let (total, shown) = (language.number(self.list.changes), self.batch.tokens.len());
         let form = html! {
             @match self.list.operations.first().filter(|only| only.changes == self.list.changes) {
                 Some(only) => { (describe(language, only)) }
-                None => { p { strong { (say!(language, "{total} changes", "{total} Änderungen")) } } }
+                None => { p { strong { (say!(language, undo_total_changes, total)) } } }
             }
-            p { (language.say("The tokens return to their earlier state. Used codes, ended sessions and revoked invitations stay invalid. Tokens that have changed since are skipped.",
-                "Die Token erhalten ihren früheren Zustand. Verwendete Codes, beendete Sitzungen und widerrufene Einladungen bleiben ungültig. Seither geänderte Token werden übersprungen.")) }
+            p { (language.say(msg::undo_tokens_return_their_earlier)) }
             @for (name, value) in parameters(self.filter) { (hidden_input(name, &value)) }
-            (dialog_buttons(language, "main", "restore", language.say("Restore", "Wiederherstellen"), "/manage/undo"))
+            (dialog_buttons(language, "main", "restore", language.say(msg::undo_restore), "/manage/undo"))
         };
         let content = html! {
             (Form { action: "/manage/undo/review", csrf: self.csrf }.wrap("card stack", &form))
-            @if self.batch.next.is_some() { h2 { (say!(language, "The first {shown} tokens", "Die ersten {shown} Token")) } }
+            @if self.batch.next.is_some() { h2 { (say!(language, undo_first_shown_tokens, shown)) } }
             (token_list(language, &self.batch.tokens))
         };
         page(language, heading, &content)
@@ -84,17 +79,17 @@ impl Report {
         let [restored, skipped] = [self.restored, self.skipped].map(|count| token_count(language, count));
         let note = Note {
             tone: if self.first_remarks.is_empty() { Tone::Success } else { Tone::Warn },
-            title: &say!(language, "{restored} restored", "{restored} wiederhergestellt"),
+            title: &say!(language, undo_restored_restored, restored),
             text: "",
-            buttons: Some(button("", "/manage/tokens", None, language.say("View tokens", "Token anzeigen"))),
+            buttons: Some(button("", "/manage/tokens", None, language.say(msg::undo_view_tokens))),
         };
         let content = html! {
             (note.inline())
             @if self.revoked_invitations > 0 { (invitations_note(language, self.revoked_invitations)) }
-            @if self.skipped > 0 { h2 { (say!(language, "{skipped} skipped", "{skipped} übersprungen")) } }
+            @if self.skipped > 0 { h2 { (say!(language, undo_skipped_skipped, skipped)) } }
             @if !self.first_remarks.is_empty() {
                 (token_list(language, &self.first_remarks))
-                p.soft { (language.say("The audit log lists every token.", "Das Audit-Log führt jedes Token auf.")) }
+                p.soft { (language.say(msg::undo_audit_log_lists_every)) }
             }
         };
         page(language, heading, &content)
@@ -105,33 +100,20 @@ fn invitations_note(language: Language, count: u64) -> Html {
     let count = language.number(count);
     Note {
         tone: Tone::Warn,
-        title: &say!(
-            language,
-            "Invitations not restored: {count}",
-            "Nicht wiederhergestellte Einladungen: {count}"
-        ),
-        text: language.say(
-            "Their links no longer work, so these users need new ones.",
-            "Die Links funktionieren nicht mehr. Diese Benutzer brauchen neue.",
-        ),
-        buttons: Some(button(
-            "main",
-            "/manage/invitations/new",
-            None,
-            language.say("Invite again…", "Erneut einladen…"),
-        )),
+        title: &say!(language, undo_invitations_not_restored_count, count),
+        text: language.say(msg::undo_their_links_no_longer),
+        buttons: Some(button("main", "/manage/invitations/new", None, language.say(msg::undo_invite_again))),
     }
     .inline()
 }
 
 pub(super) fn purge_dialog(language: Language, serial: &str, csrf: &str) -> Html {
     let form = html! {
-        p { (language.say("The token with this serial and all kept copies are deleted. This cannot be undone. Existing backups still contain it.",
-            "Das Token mit dieser Seriennummer und alle Kopien werden gelöscht. Das lässt sich nicht rückgängig machen. Vorhandene Backups enthalten es weiterhin.")) }
+        p { (language.say(msg::undo_token_with_serial_and)) }
         (hidden_input("serial", serial))
-        (dialog_buttons(language, "stop", "purge", language.say("Purge", "Endgültig löschen"), "/manage/undo"))
+        (dialog_buttons(language, "stop", "purge", language.say(msg::undo_purge_label), "/manage/undo"))
     };
-    let heading = say!(language, "Purge {serial}?", "{serial} endgültig löschen?");
+    let heading = say!(language, undo_purge_serial, serial);
     page(language, &heading, &Form { action: "/manage/undo/purge", csrf }.wrap("card stack", &form))
 }
 
@@ -149,39 +131,19 @@ fn token_list(language: Language, tokens: &[TokenOutcome]) -> Html {
 }
 
 fn reason_text(language: Language, reason: SkipReason) -> &'static str {
-    let (english, german) = match reason {
-        SkipReason::Changed => {
-            ("Changed or reported as lost since", "Seither geändert oder als verloren gemeldet")
-        }
-        SkipReason::LaterChange => {
-            ("Undo the later change first", "Zuerst die spätere Änderung rückgängig machen")
-        }
-        SkipReason::NotAllowed => ("You lack the permission", "Ihnen fehlt die Berechtigung"),
-        SkipReason::ProtectedAccount => (
-            "Belongs to an administrator with more permissions",
-            "Gehört einem Administrator mit mehr Rechten",
-        ),
-        SkipReason::TokenLimit => ("Token limit reached", "Token-Limit erreicht"),
-        SkipReason::RealmMissing => {
-            ("The realm or resolver no longer exists", "Realm oder Resolver existiert nicht mehr")
-        }
-        SkipReason::ResolverUnavailable => {
-            ("The resolver is unavailable", "Der Resolver ist nicht erreichbar")
-        }
-        SkipReason::DuplicatePasskey => {
-            ("The passkey is registered to another token", "Der Passkey gehört zu einem anderen Token")
-        }
-        SkipReason::ForwardToken => {
-            ("Enroll this forward token again", "Dieses Forward-Token bitte neu ausrollen")
-        }
-        SkipReason::OwnerBlocked => (
-            "Comes back disabled: the owner was blocked",
-            "Kommt deaktiviert zurück: Der Besitzer wurde gesperrt",
-        ),
-        SkipReason::InvitationRevoked => {
-            ("The invitation cannot be restored", "Die Einladung ist nicht wiederherstellbar")
-        }
-        SkipReason::AlreadyDisabled => ("Was already disabled", "War bereits deaktiviert"),
+    let text = match reason {
+        SkipReason::Changed => msg::undo_changed_or_reported_as,
+        SkipReason::LaterChange => msg::undo_undo_later_change_first,
+        SkipReason::NotAllowed => msg::undo_lack_permission,
+        SkipReason::ProtectedAccount => msg::undo_belongs_administrator_with_more,
+        SkipReason::TokenLimit => msg::undo_token_limit_reached,
+        SkipReason::RealmMissing => msg::undo_realm_or_resolver_no,
+        SkipReason::ResolverUnavailable => msg::undo_resolver_unavailable,
+        SkipReason::DuplicatePasskey => msg::undo_passkey_registered_another_token,
+        SkipReason::ForwardToken => msg::undo_enroll_forward_token_again,
+        SkipReason::OwnerBlocked => msg::undo_comes_back_disabled_owner,
+        SkipReason::InvitationRevoked => msg::undo_invitation_cannot_restored,
+        SkipReason::AlreadyDisabled => msg::undo_already_disabled,
     };
-    language.say(english, german)
+    language.say(text)
 }

@@ -8,6 +8,7 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::user_status::{AUDIT_ACTION, export, read_request};
 use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
 use tessera_core::settings::LastAccess;
+use tessera_texts::msg;
 
 use super::view::{UsersPage, list_url};
 use crate::admin::context::AdminContext;
@@ -62,5 +63,5 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         may_invite: ctx.may_enroll(),
         may_configure: ctx.has_right("system/write"),
     };
-    Ok(ctx.page_with_flash(&call, ctx.language.say("Users", "Benutzer"), &content.render(ctx.language)))
+    Ok(ctx.page_with_flash(&call, ctx.language.say(msg::common_users), &content.render(ctx.language)))
 }

@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::rollout::user_list::{UserFilter, UserRow, UserStatusPage};
 use tessera_core::decide::user_status::UserStatus;
 use tessera_core::time::UnixMillis;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::tokens::row::{full_name, user_url};
 use crate::admin::tokens::view::add_resolver_prompt;
@@ -49,20 +48,20 @@ pub(crate) fn list_url(filter: &UserFilter, status: Option<UserStatus>) -> Strin
 
 pub(crate) fn status_label(language: Language, status: UserStatus) -> (StatusStyle, &'static str) {
     match status {
-        UserStatus::NotEnrolled => (StatusStyle::Off, language.say("Not enrolled", "Nicht eingerichtet")),
-        UserStatus::Invited => (StatusStyle::New, language.say("Invited", "Eingeladen")),
-        UserStatus::Enrolled => (StatusStyle::Healthy, language.say("Enrolled", "Eingerichtet")),
-        UserStatus::Locked => (StatusStyle::Error, language.say("Locked", "Gesperrt")),
-        UserStatus::Disabled => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
-        UserStatus::Blocked => (StatusStyle::Error, language.say("Blocked", "Blockiert")),
+        UserStatus::NotEnrolled => (StatusStyle::Off, language.say(msg::common_not_enrolled)),
+        UserStatus::Invited => (StatusStyle::New, language.say(msg::user_invited)),
+        UserStatus::Enrolled => (StatusStyle::Healthy, language.say(msg::user_enrolled)),
+        UserStatus::Locked => (StatusStyle::Error, language.say(msg::common_locked)),
+        UserStatus::Disabled => (StatusStyle::Off, language.say(msg::common_disabled)),
+        UserStatus::Blocked => (StatusStyle::Error, language.say(msg::user_blocked)),
     }
 }
 
 pub(crate) fn group_input(language: Language, group: &str) -> Html {
     html! {
         input.input name="group" value=(group) list="groups" autocomplete="off" maxlength="500"
-            aria-label=(language.say("Group", "Gruppe")) placeholder=(language.say("All groups", "Alle Gruppen"));
-        button.button { (language.say("Apply", "Anwenden")) }
+            aria-label=(language.say(msg::common_group)) placeholder=(language.say(msg::user_all_groups));
+        button.button { (language.say(msg::user_apply)) }
     }
 }
 
@@ -72,17 +71,14 @@ pub(crate) fn group_suggestions(found: &UserStatusPage) -> Html {
 
 /// Warns about each resolver whose users are missing.
 pub(crate) fn resolver_warnings(language: Language, found: &UserStatusPage) -> Html {
-    let title = language.say("Some users are missing", "Es fehlen Benutzer");
+    let title = language.say(msg::user_some_users_missing);
     let warning = |text: String| Note { tone: Tone::Warn, title, text: &text, buttons: None }.inline();
     html! {
         @for name in &found.unavailable_resolvers {
-            (warning(say!(language, "The resolver {name} is unreachable or has too many users to list.",
-                "Der Resolver {name} ist nicht erreichbar oder hat zu viele Benutzer für eine Liste.")))
+            (warning(say!(language, user_resolver_name_unreachable_or, name)))
         }
         @for name in &found.truncated_resolvers {
-            (warning(say!(language,
-                "The resolver {name} returned only some of its users. Raise the directory's size limit for the bind account (OpenLDAP: size.prtotal=unlimited).",
-                "Der Resolver {name} hat nur einen Teil seiner Benutzer geliefert. Erhöhen Sie im Verzeichnis das Größenlimit für das Bind-Konto (OpenLDAP: size.prtotal=unlimited).")))
+            (warning(say!(language, user_resolver_name_returned_only, name)))
         }
     }
 }
@@ -92,15 +88,15 @@ impl UsersPage<'_> {
         html! {
             div.work.users {
                 div.head {
-                    h1 { (language.say("Users", "Benutzer")) }
+                    h1 { (language.say(msg::common_users)) }
                     @if self.may_see_tokens && !self.needs_resolver {
-                        (button("", "/manage/invitations", Some(Icon::Envelope), language.say("Invitations", "Einladungen")))
+                        (button("", "/manage/invitations", Some(Icon::Envelope), language.say(msg::common_invitations)))
                     }
                 }
                 (self.filter_form(language))
                 div #found {
                     @if self.needs_resolver {
-                        div.empty { h2 { (language.say("No users yet", "Noch keine Benutzer")) } (add_resolver_prompt(language)) }
+                        div.empty { h2 { (language.say(msg::user_no_users_yet)) } (add_resolver_prompt(language)) }
                     } @else {
                         (self.results(language))
                     }
@@ -118,14 +114,14 @@ impl UsersPage<'_> {
             form #user-filter .filters role="search" action="/manage/users" data-live="found" {
                 div.search {
                     (Icon::Search)
-                    input.input type="search" name="q" value=(search) aria-label=(language.say("Search", "Suchen"))
-                        placeholder=(language.say("Name, username or email", "Name, Benutzername oder E-Mail")) maxlength="500"
+                    input.input type="search" name="q" value=(search) aria-label=(language.say(msg::common_search))
+                        placeholder=(language.say(msg::user_name_username_or_email)) maxlength="500"
                         autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[search.is_empty()];
                     kbd aria-hidden="true" { "/" }
                 }
                 @if self.realms.len() > 1 {
                     select.input name="realm" aria-label="Realm" {
-                        option value="" { (language.say("All realms", "Alle Realms")) }
+                        option value="" { (language.say(msg::common_all_realms)) }
                         @for name in self.realms { option selected[name == realm] { (name) } }
                     }
                 }
@@ -143,28 +139,28 @@ impl UsersPage<'_> {
             div.toolbar {
                 @if self.may_see_tokens { (self.status_chips(language)) }
                 div.buttons {
-                    (button("bare", &format!("{url}&refresh=true"), None, language.say("Refresh", "Aktualisieren")))
-                    (button("", &format!("{url}&outform=csv"), None, language.say("Export CSV", "CSV exportieren")))
+                    (button("bare", &format!("{url}&refresh=true"), None, language.say(msg::common_refresh)))
+                    (button("", &format!("{url}&outform=csv"), None, language.say(msg::common_export_csv)))
                     @if self.may_invite && self.found.counts.get(Some(UserStatus::NotEnrolled)) > 0 {
                         // An invitation job covers one realm, so a total across several realms would be misleading.
                         @let is_one_realm = self.realms.len() == 1 || !self.filter.realm.is_empty();
                         @let count = is_one_realm.then(|| format!(" ({})", language.number(self.found.counts.get(Some(UserStatus::NotEnrolled)))));
                         (button("main", &format!("/manage/invitations/new?{}", filter_query(self.filter)), None,
-                            &say!(language, "Invite all{0}…", "Alle einladen{0}…", count.unwrap_or_default())))
+                            &say!(language, user_invite_all_count, count = count.unwrap_or_default())))
                     }
                 }
             }
             (resolver_warnings(language, self.found))
             @if self.found.rows.is_empty() {
-                div.empty { h2 { (language.say("No matching users", "Keine Treffer")) } }
+                div.empty { h2 { (language.say(msg::user_no_matching_users)) } }
             } @else {
                 (self.table(language))
             }
             footer.under.soft.small { (self.pager.links(language, &format!("{url}&page="))) }
             @if !self.records_last_login {
                 p.soft.small {
-                    (language.say("Last login times are not recorded. ", "Die letzte Anmeldung wird nicht gespeichert. "))
-                    @if self.may_configure { a href="/manage/settings?q=token.last_access" { (language.say("Change this setting", "Einstellung ändern")) } }
+                    (language.say(msg::common_last_login_times_not))
+                    @if self.may_configure { a href="/manage/settings?q=token.last_access" { (language.say(msg::common_change_setting)) } }
                 }
             }
         }
@@ -177,7 +173,7 @@ impl UsersPage<'_> {
                     @let (count, is_current) = (self.found.counts.get(status), status == self.status);
                     @if is_current || count > 0 || !matches!(status, Some(UserStatus::Disabled | UserStatus::Blocked)) {
                         a.chip href=(list_url(self.filter, status)) aria-current=[is_current.then_some("true")] data-part="found" {
-                            (status.map_or(language.say("All", "Alle"), |status| status_label(language, status).1))
+                            (status.map_or(language.say(msg::common_all), |status| status_label(language, status).1))
                             " " span { (language.number(count)) }
                         }
                     }
@@ -192,11 +188,11 @@ impl UsersPage<'_> {
                 thead {
                     tr {
                         th { "Name" }
-                        th { (language.say("Username", "Benutzername")) }
+                        th { (language.say(msg::common_username)) }
                         th { "Status" }
-                        th { (language.say("Methods", "Methoden")) }
-                        th { (language.say("Email", "E-Mail")) }
-                        @if self.records_last_login { th.end { (language.say("Last login", "Letzte Anmeldung")) } }
+                        th { (language.say(msg::user_methods)) }
+                        th { (language.say(msg::common_email)) }
+                        @if self.records_last_login { th.end { (language.say(msg::common_last_login)) } }
                     }
                 }
                 tbody { @for row in &self.found.rows { (self.row(language, row)) } }

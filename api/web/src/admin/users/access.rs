@@ -3,8 +3,6 @@
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::login_outcome::describe;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::dry_run::Outcome;
@@ -13,6 +11,7 @@ use tessera_core::decide::users::user_groups::ShowUserGroups;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::availability::Availability;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::components::Tone;
@@ -47,9 +46,9 @@ impl<T> Lookup<T> {
         let content = match self {
             Self::Omitted => return html! {},
             Self::Unknown => {
-                html! { p.problem { (language.say("Unknown, because the directory could not be read.", "Unbekannt, weil das Verzeichnis nicht gelesen werden konnte.")) } }
+                html! { p.problem { (language.say(msg::user_unknown_because_directory_could)) } }
             }
-            Self::Found(found) if found.is_empty() => html! { p.soft { (language.say("None.", "Keine.")) } },
+            Self::Found(found) if found.is_empty() => html! { p.soft { (language.say(msg::user_none)) } },
             Self::Found(found) => list(found),
         };
         html! { section { div.head { h2 { (heading) } } (content) } }
@@ -115,70 +114,42 @@ impl Access {
             .count();
         Some(match (passes_diagnosis, usable) {
             (false, 0) => return None,
-            _ if is_unknown => (
-                Tone::Warn,
-                say!(
-                    language,
-                    "Not every application could be checked for {name}",
-                    "Nicht alle Anwendungen konnten für {name} geprüft werden"
-                ),
-            ),
-            (true, 0) if total > 0 || self.needs_application => (
-                Tone::Error,
-                say!(
-                    language,
-                    "{name} cannot log in to any application",
-                    "{name} kann sich bei keiner Anwendung anmelden"
-                ),
-            ),
+            _ if is_unknown => (Tone::Warn, say!(language, user_not_every_application_could, name)),
+            (true, 0) if total > 0 || self.needs_application => {
+                (Tone::Error, say!(language, user_name_cannot_log_in, name))
+            }
             (true, _) if usable == total => return None,
-            _ if usable == total => (
-                Tone::Info,
-                say!(
-                    language,
-                    "{name} can log in only to the applications below",
-                    "{name} kann sich nur bei den folgenden Anwendungen anmelden"
-                ),
-            ),
-            _ => (
-                Tone::Info,
-                say!(
-                    language,
-                    "{name} can log in to {usable} of {total} applications",
-                    "{name} kann sich bei {usable} von {total} Anwendungen anmelden"
-                ),
-            ),
+            _ if usable == total => (Tone::Info, say!(language, user_name_can_log_in, name)),
+            _ => (Tone::Info, say!(language, user_name_can_log_in_usable, name, usable, total)),
         })
     }
 
     pub(super) fn render_groups(&self, language: Language) -> Html {
-        self.groups.section(language, language.say("Groups", "Gruppen"), |groups| {
+        self.groups.section(language, language.say(msg::user_groups), |groups| {
             html! { p { (groups.join(", ")) } }
         })
     }
 
     pub(super) fn render_applications(&self, language: Language) -> Html {
-        self.applications.section(language, language.say("Applications", "Anwendungen"), |applications| {
+        self.applications.section(language, language.say(msg::common_applications), |applications| {
             html! { ul.card.lines { @for access in applications { (self.application(language, access)) } } }
         })
     }
 
     fn application(&self, language: Language, access: &ApplicationAccess) -> Html {
-        let (style, english, german) = match &access.outcome {
-            Outcome::Accepted(acceptance) if acceptance.factors < 2 => {
-                (StatusStyle::Warn, "Allowed", "Erlaubt")
-            }
-            Outcome::Accepted(_) => (StatusStyle::Healthy, "Allowed", "Erlaubt"),
-            Outcome::Forwarded => (StatusStyle::New, "Forwarded", "Weitergeleitet"),
-            Outcome::Rejected(_) => (StatusStyle::Off, "No access", "Kein Zugang"),
-            Outcome::Unknown(_) => (StatusStyle::Warn, "Unknown", "Unbekannt"),
+        let (style, text) = match &access.outcome {
+            Outcome::Accepted(acceptance) if acceptance.factors < 2 => (StatusStyle::Warn, msg::user_allowed),
+            Outcome::Accepted(_) => (StatusStyle::Healthy, msg::user_allowed),
+            Outcome::Forwarded => (StatusStyle::New, msg::user_forwarded),
+            Outcome::Rejected(_) => (StatusStyle::Off, msg::user_no_access),
+            Outcome::Unknown(_) => (StatusStyle::Warn, msg::user_unknown),
         };
         let name = access.name.as_str();
         html! {
             li {
                 div.toolbar {
                     h3 { @if self.may_open_applications { a href={ "/manage/applications/" (url_encode(name)) } { (name) } } @else { (name) } }
-                    (style.badge(&language.say(english, german)))
+                    (style.badge(&language.say(text)))
                 }
                 p.soft { (describe(&access.outcome, language)) }
             }

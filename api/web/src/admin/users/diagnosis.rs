@@ -1,13 +1,12 @@
 //! The banner on a user's page that says whether the user can log in and, if not, why and how to fix it.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::user_status::UserStatus;
 use tessera_core::record::TokenType;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_texts::{Language, msg, say};
 
 use super::view::{LastLogin, UserPage, UserToken};
 use crate::admin::tokens::view::TokenPermissions;
@@ -22,18 +21,11 @@ impl UserPage<'_> {
             return self.reason_banner(language);
         }
         let user_name = self.short_name;
-        let unlock = || self.action_button("main", "unlock", language.say("Unlock", "Entsperren"));
+        let unlock = || self.action_button("main", "unlock", language.say(msg::common_unlock));
         Note {
             tone: Tone::Warn,
-            title: &say!(
-                language,
-                "{user_name} can log in from familiar networks",
-                "{user_name} kann sich aus vertrauten Netzen anmelden"
-            ),
-            text: language.say(
-                "Elsewhere, a token is locked after too many failed attempts.",
-                "Für andere Netze ist ein Token nach zu vielen Fehlversuchen gesperrt.",
-            ),
+            title: &say!(language, user_user_name_can_log, user_name),
+            text: language.say(msg::user_elsewhere_token_locked_after),
             buttons: self.permissions.may_reset.then(unlock),
         }
         .banner()
@@ -49,7 +41,7 @@ impl UserPage<'_> {
                     (LastLogin::Unknown, None) => Tone::Info,
                     _ => Tone::Warn,
                 };
-                (tone, say!(language, "{user_name} can log in", "{user_name} kann sich anmelden"))
+                (tone, say!(language, user_user_name_can_log_in, user_name))
             }
             DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired
                 if !self.bypass_rules.is_empty() || self.realm == ADMIN_REALM =>
@@ -57,17 +49,10 @@ impl UserPage<'_> {
                 (Tone::Warn, self.tokenless_title(language))
             }
             DiagnosisReason::Forwarded => {
-                let title = say!(
-                    language,
-                    "Logins for {user_name} are forwarded to another server",
-                    "Anmeldungen von {user_name} prüft ein anderer Server"
-                );
+                let title = say!(language, user_logins_for_user_name, user_name);
                 (Tone::Info, title)
             }
-            _ => (
-                Tone::Error,
-                say!(language, "{user_name} cannot log in", "{user_name} kann sich nicht anmelden"),
-            ),
+            _ => (Tone::Error, say!(language, user_user_name_cannot_log, user_name)),
         }
     }
 
@@ -75,13 +60,9 @@ impl UserPage<'_> {
         let user_name = self.short_name;
         // The diagnosis simulates `/validate`, so it cannot tell whether an administrator may sign in without a token.
         if self.realm == ADMIN_REALM {
-            say!(
-                language,
-                "{user_name} has no second factor in this realm",
-                "{user_name} hat in diesem Realm keinen zweiten Faktor"
-            )
+            say!(language, user_user_name_no_second, user_name)
         } else {
-            say!(language, "{user_name} logs in without a token", "{user_name} meldet sich ohne Token an")
+            say!(language, user_user_name_logs_in, user_name)
         }
     }
 
@@ -94,17 +75,10 @@ impl UserPage<'_> {
                 || (self.reason <= DiagnosisReason::Disabled && self.status == Some(UserStatus::Invited))
         });
         let text = match (&headline, invitation) {
-            (_, Some((_, end))) => say!(
-                language,
-                "The invitation has not been accepted yet. Its link expires on {end}.",
-                "Die Einladung wurde noch nicht angenommen. Ihr Link gilt bis {end}."
-            ),
-            (Some(_), _) if tone == Tone::Success => language
-                .say(
-                    "The token works. See the applications below.",
-                    "Das Token funktioniert. Einzelheiten stehen unten bei den Anwendungen.",
-                )
-                .to_owned(),
+            (_, Some((_, end))) => say!(language, user_invitation_not_been_accepted, end),
+            (Some(_), _) if tone == Tone::Success => {
+                language.say(msg::user_token_works_see_applications).to_owned()
+            }
             _ => self.banner_text(language),
         };
         let (tone, title) = match headline {
@@ -122,7 +96,7 @@ impl UserPage<'_> {
     fn resend_button(&self, language: Language, kind: TokenType) -> Html {
         let content = html! {
             (hidden_input("user", self.login)) (hidden_input("realm", self.realm)) (hidden_input("type", kind.name()))
-            button.button.main name="action" value="invite" { (language.say("Send a new link", "Neuen Link senden")) }
+            button.button.main name="action" value="invite" { (language.say(msg::user_send_new_link)) }
         };
         Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("", &content)
     }
@@ -132,10 +106,7 @@ impl UserPage<'_> {
         let Some(problem) = self.password_problem.filter(|problem| *problem != self.reason) else {
             return explanation;
         };
-        let consequence = language.say(
-            "Password logins, including the portal, will fail.",
-            "Das Portal und andere Anmeldungen mit dem Passwort schlagen fehl.",
-        );
+        let consequence = language.say(msg::user_password_logins_including_portal);
         let warning = format!("{} {consequence}", self.explanation(problem, language));
         if self.reason == DiagnosisReason::Ready { warning } else { format!("{explanation} {warning}") }
     }
@@ -143,106 +114,40 @@ impl UserPage<'_> {
     #[expect(clippy::too_many_lines, reason = "a table of texts")]
     fn explanation(&self, reason: DiagnosisReason, language: Language) -> String {
         let multiple_tokens = self.tokens.len() > 1;
-        let (english, german) = match reason {
+        let text = match reason {
             DiagnosisReason::Ready => return self.last_login(language),
-            DiagnosisReason::Locked if multiple_tokens => (
-                "No token is usable; one is locked after too many wrong codes.",
-                "Kein Token ist nutzbar; eines ist nach zu vielen falschen Codes gesperrt.",
-            ),
-            DiagnosisReason::Locked => (
-                "The only token is locked after too many wrong codes.",
-                "Das einzige Token ist nach zu vielen falschen Codes gesperrt.",
-            ),
-            DiagnosisReason::NoRecipient => (
-                "The phone number or address is missing or unusable. Enter a number with + and its country code.",
-                "Die Telefonnummer oder Adresse fehlt oder ist unbrauchbar. Geben Sie Nummern mit + und Ländervorwahl an.",
-            ),
-            DiagnosisReason::UsedUp => {
-                ("The token has reached its usage limit.", "Das Token hat sein Nutzungslimit erreicht.")
-            }
-            DiagnosisReason::Expired => ("The token has expired.", "Das Token ist abgelaufen."),
-            DiagnosisReason::NotYetValid => ("The token is not valid yet.", "Das Token gilt noch nicht."),
-            DiagnosisReason::Disabled if self.has_nothing_to_enable() => (
-                "The device was reported lost, and no replacement is ready.",
-                "Das Gerät wurde als verloren gemeldet, und kein Ersatz ist bereit.",
-            ),
-            DiagnosisReason::Disabled if multiple_tokens => {
-                ("No token is enabled.", "Kein Token ist aktiviert.")
-            }
-            DiagnosisReason::Disabled => ("The only token is disabled.", "Das Token ist deaktiviert."),
-            DiagnosisReason::Unconfirmed => (
-                "The new token has not been confirmed with a valid code. If it was never added to the phone, enroll \
-                 another one.",
-                "Das neue Token wurde noch nicht mit einem Code bestätigt. Falls es nie auf dem Handy eingerichtet \
-                 wurde, rollen Sie ein neues aus.",
-            ),
-            DiagnosisReason::Unpaired => (
-                "The phone or security key was never paired. Enroll the token again.",
-                "Das Handy oder der Schlüssel wurde nie gekoppelt. Rollen Sie das Token erneut aus.",
-            ),
-            DiagnosisReason::TokenForbidden => {
-                ("This token type is blocked by a policy.", "Eine Richtlinie verbietet diesen Token-Typ.")
-            }
-            DiagnosisReason::OutOfScope => (
-                "The token’s scope does not allow this kind of login.",
-                "Das Token ist für diese Art der Anmeldung nicht freigegeben.",
-            ),
-            DiagnosisReason::Corrupt => (
-                "The token’s limits are corrupt, or a token that it depends on is missing.",
-                "Die Limits des Tokens sind beschädigt, oder ein benötigtes Token fehlt.",
-            ),
+            DiagnosisReason::Locked if multiple_tokens => msg::user_no_token_usable_one,
+            DiagnosisReason::Locked => msg::user_only_token_locked_after,
+            DiagnosisReason::NoRecipient => msg::user_phone_number_or_address,
+            DiagnosisReason::UsedUp => msg::user_token_reached_usage_limit,
+            DiagnosisReason::Expired => msg::user_token_expired,
+            DiagnosisReason::NotYetValid => msg::user_token_not_valid_yet,
+            DiagnosisReason::Disabled if self.has_nothing_to_enable() => msg::user_device_reported_lost_and,
+            DiagnosisReason::Disabled if multiple_tokens => msg::user_no_token_enabled,
+            DiagnosisReason::Disabled => msg::user_only_token_disabled,
+            DiagnosisReason::Unconfirmed => msg::user_new_token_not_been,
+            DiagnosisReason::Unpaired => msg::user_phone_or_security_key,
+            DiagnosisReason::TokenForbidden => msg::user_token_type_blocked_by,
+            DiagnosisReason::OutOfScope => msg::user_tokens_scope_does_not,
+            DiagnosisReason::Corrupt => msg::user_tokens_limits_corrupt_or,
             DiagnosisReason::NoToken => return self.no_token_text(language),
-            DiagnosisReason::UserForbidden => (
-                "The policies do not allow this user to log in.",
-                "Die Richtlinien erlauben diesem Benutzer keine Anmeldung.",
-            ),
-            DiagnosisReason::Forwarded => (
-                "The credentials are checked by the server specified in a policy.",
-                "Die Anmeldedaten gehen an den Server, den eine Richtlinie festlegt.",
-            ),
-            DiagnosisReason::UnknownUser => (
-                "This username was not found in any of the realm’s resolvers.",
-                "Dieser Benutzername wurde in keinem Resolver des Realms gefunden.",
-            ),
-            DiagnosisReason::AmbiguousUser => (
-                "Several users in the realm have this username.",
-                "Mehrere Benutzer des Realms haben diesen Benutzernamen.",
-            ),
-            DiagnosisReason::ResolverUnavailable => {
-                ("A resolver is unreachable.", "Ein Resolver ist nicht erreichbar.")
-            }
-            DiagnosisReason::SourceBlocked => ("The address is blocked.", "Die Adresse ist blockiert."),
-            DiagnosisReason::UserBlocked => {
-                ("The user is blocked in this realm.", "Der Benutzer ist in diesem Realm blockiert.")
-            }
-            DiagnosisReason::Suspended => (
-                "The tokens belong to a user who has left or was renamed, or forward to a stopped token. If this is someone else, delete them and enroll a new one.",
-                "Die Token gehören einem ausgeschiedenen oder umbenannten Benutzer oder leiten an ein gestopptes Token weiter. Ist dies jemand anderes, löschen Sie sie und rollen Sie ein neues aus.",
-            ),
-            DiagnosisReason::AccountDisabled => {
-                ("The directory account is disabled.", "Das Verzeichniskonto ist deaktiviert.")
-            }
-            DiagnosisReason::GuestAccount => {
-                ("The resolver leaves guests out.", "Der Resolver schließt Gäste aus.")
-            }
-            DiagnosisReason::AccountExpired => {
-                ("The directory account has expired.", "Das Verzeichniskonto ist abgelaufen.")
-            }
-            DiagnosisReason::AccountLocked => {
-                ("The directory account is locked.", "Das Verzeichniskonto ist gesperrt.")
-            }
-            DiagnosisReason::PasswordExpired => {
-                ("The directory password has expired.", "Das Verzeichnispasswort ist abgelaufen.")
-            }
-            DiagnosisReason::UnverifiablePassword => (
-                "The resolver has a password hash that cannot be verified.",
-                "Der Passwort-Hash im Resolver kann nicht geprüft werden.",
-            ),
-            DiagnosisReason::PasswordMustChange => {
-                ("The directory password must be changed.", "Das Verzeichnispasswort muss geändert werden.")
-            }
+            DiagnosisReason::UserForbidden => msg::user_policies_do_not_allow,
+            DiagnosisReason::Forwarded => msg::user_credentials_checked_by_server,
+            DiagnosisReason::UnknownUser => msg::user_username_not_found_in,
+            DiagnosisReason::AmbiguousUser => msg::user_several_users_in_realm,
+            DiagnosisReason::ResolverUnavailable => msg::user_resolver_unreachable,
+            DiagnosisReason::SourceBlocked => msg::user_address_blocked,
+            DiagnosisReason::UserBlocked => msg::user_user_blocked_in_realm,
+            DiagnosisReason::Suspended => msg::user_tokens_belong_user_who,
+            DiagnosisReason::AccountDisabled => msg::user_directory_account_disabled,
+            DiagnosisReason::GuestAccount => msg::user_resolver_leaves_guests_out,
+            DiagnosisReason::AccountExpired => msg::user_directory_account_expired,
+            DiagnosisReason::AccountLocked => msg::user_directory_account_locked,
+            DiagnosisReason::PasswordExpired => msg::user_directory_password_expired,
+            DiagnosisReason::UnverifiablePassword => msg::user_resolver_password_hash_cannot,
+            DiagnosisReason::PasswordMustChange => msg::user_directory_password_must_changed,
         };
-        language.say(english, german).to_owned()
+        language.say(text).to_owned()
     }
 
     /// Returns true if the only disabled tokens are lost ones.
@@ -253,63 +158,34 @@ impl UserPage<'_> {
 
     fn no_token_text(&self, language: Language) -> String {
         if let Some(resolver) = self.linked_resolver.as_ref().filter(|_| self.bypass_rules.is_empty()) {
-            return say!(
-                language,
-                "A linked account in resolver {resolver} has a token, so a password is not enough. Enroll a token for this account.",
-                "Ein verknüpftes Konto im Resolver {resolver} hat ein Token, daher genügt kein Passwort. Richten Sie für dieses Konto ein Token ein."
-            );
+            return say!(language, user_linked_account_in_resolver, resolver);
         }
         if self.bypass_rules.is_empty() && self.has_former_factor {
-            return language.say("This user has had a second factor, so a password is not enough. Enroll a new token.", "Dieser Benutzer hatte einen zweiten Faktor, daher genügt kein Passwort. Richten Sie ein neues Token ein.").to_owned();
+            return language.say(msg::user_user_had_second_factor).to_owned();
         }
         if self.bypass_rules.is_empty() {
-            return language
-                .say("This user has no token yet.", "Dieser Benutzer hat noch kein Token.")
-                .to_owned();
+            return language.say(msg::user_user_no_token_yet).to_owned();
         }
         let bypass_rules = self.bypass_rules.join(", ");
-        say!(
-            language,
-            "Logging in without a token is allowed by: {bypass_rules}.",
-            "Die Anmeldung ohne Token ist erlaubt durch: {bypass_rules}."
-        )
+        say!(language, user_logging_in_without_token, bypass_rules)
     }
 
     fn last_login(&self, language: Language) -> String {
-        let (english, german) = match self.last_login {
-            LastLogin::Unknown => (
-                "Whether recent logins failed is unknown. See below.",
-                "Ob Anmeldungen zuletzt fehlschlugen, ist unbekannt, siehe unten.",
-            ),
-            LastLogin::NotRecorded => ("No problems found.", "Keine Probleme gefunden."),
-            LastLogin::Accepted => (
-                "The last login succeeded. If logins fail now, check the VPN or application.",
-                "Die letzte Anmeldung war erfolgreich. Bei Problemen prüfen Sie das VPN oder die Anwendung.",
-            ),
-            LastLogin::WrongCode => (
-                "However, the last code was wrong. It was mistyped or already used, or the token is out of sync.",
-                "Der letzte Code war jedoch ungültig. Er war vertippt oder schon benutzt, oder das Token ist nicht synchron.",
-            ),
-            LastLogin::WrongPin => (
-                "However, the last PIN or code was wrong.",
-                "Zuletzt war jedoch die PIN oder der Code falsch.",
-            ),
-            LastLogin::WrongCodeOrPassword => (
-                "However, the last code or password was wrong. Test a code first: the token may be out of sync.",
-                "Zuletzt war jedoch der Code oder das Passwort falsch. Testen Sie zuerst einen Code: Das Token ist \
-                 möglicherweise nicht synchron.",
-            ),
-            LastLogin::Other => (
-                "However, the last login was rejected or not completed. See below.",
-                "Die letzte Anmeldung wurde jedoch abgelehnt oder nicht abgeschlossen, siehe unten.",
-            ),
+        let text = match self.last_login {
+            LastLogin::Unknown => msg::user_whether_recent_logins_failed,
+            LastLogin::NotRecorded => msg::user_no_problems_found,
+            LastLogin::Accepted => msg::user_last_login_succeeded_if,
+            LastLogin::WrongCode => msg::user_however_last_code_wrong,
+            LastLogin::WrongPin => msg::user_however_last_pin_or,
+            LastLogin::WrongCodeOrPassword => msg::user_however_last_code_or,
+            LastLogin::Other => msg::user_however_last_login_rejected,
         };
-        language.say(english, german).to_owned()
+        language.say(text).to_owned()
     }
 
     /// Several tokens may be disabled for different reasons, so each of them has its own button in the list.
     fn enable_button(&self, language: Language) -> Html {
-        let label = language.say("Enable", "Aktivieren");
+        let label = language.say(msg::common_enable);
         match self.tokens_in(|item| item.state == TokenState::Disabled).as_slice() {
             [only] => self.token_action_button("main", only, "enable", label),
             // This user's token is on another server.
@@ -346,19 +222,19 @@ impl UserPage<'_> {
         html! {
             @match self.reason {
                 DiagnosisReason::UserBlocked | DiagnosisReason::Suspended => { (self.unblock_button(language)) }
-                DiagnosisReason::Locked => { @if reset { (self.action_button("main", "unlock", language.say("Unlock", "Entsperren"))) } }
+                DiagnosisReason::Locked => { @if reset { (self.action_button("main", "unlock", language.say(msg::common_unlock))) } }
                 DiagnosisReason::Disabled => { @if enable { (self.enable_button(language)) } }
                 DiagnosisReason::UsedUp | DiagnosisReason::Expired | DiagnosisReason::NotYetValid | DiagnosisReason::Corrupt => {
-                    @if edit { (self.dialog_links("main", &limited, "edit", language.say("Edit limits…", "Limits ändern…"))) }
+                    @if edit { (self.dialog_links("main", &limited, "edit", language.say(msg::common_edit_limits))) }
                 }
                 DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired => { @if enroll { (self.new_token_button("main", language)) } }
                 DiagnosisReason::Ready => {
-                    @if try_code { (self.dialog_links("", &with_codes, "try", language.say("Test a code…", "Code testen…"))) }
-                    @if self.last_login != LastLogin::Accepted && resync { (self.dialog_links("", &with_codes, "resync", language.say("Resync…", "Synchronisieren…"))) }
-                    @if self.last_login == LastLogin::WrongPin && set_pin { (self.dialog_links("", &usable, "pin", language.say("Set PIN…", "PIN setzen…"))) }
+                    @if try_code { (self.dialog_links("", &with_codes, "try", language.say(msg::common_test_code))) }
+                    @if self.last_login != LastLogin::Accepted && resync { (self.dialog_links("", &with_codes, "resync", language.say(msg::common_resync))) }
+                    @if self.last_login == LastLogin::WrongPin && set_pin { (self.dialog_links("", &usable, "pin", language.say(msg::common_set_pin))) }
                 }
                 DiagnosisReason::TokenForbidden | DiagnosisReason::UserForbidden | DiagnosisReason::Forwarded => {
-                    @if self.rules.is_some() { (button("", "/manage/policies", None, language.say("Policies", "Richtlinien"))) }
+                    @if self.rules.is_some() { (button("", "/manage/policies", None, language.say(msg::common_policies))) }
                 }
                 DiagnosisReason::NoRecipient | DiagnosisReason::OutOfScope | DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser | DiagnosisReason::ResolverUnavailable => {}
                 DiagnosisReason::AccountDisabled | DiagnosisReason::GuestAccount | DiagnosisReason::AccountExpired | DiagnosisReason::SourceBlocked => {}

@@ -3,7 +3,6 @@
 use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::user_paging::paginate;
 use tessera_core::audit::reason::FailureReason;
@@ -21,6 +20,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::SearchTerm;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::{RealmName, UserEntry};
+use tessera_texts::Language;
 
 use super::access::Access;
 use super::view::{LastLogin, UserPage, UserToken};

@@ -1,9 +1,8 @@
 //! The part of a user's page about familiar networks and failures from elsewhere.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::protection::status::ProtectionStatus;
+use tessera_texts::{Language, msg, say};
 
 use crate::components::Timestamp;
 
@@ -13,15 +12,15 @@ pub(super) fn render(language: Language, status: &ProtectionStatus, lock_ends: &
     html! {
         @if !networks.is_empty() {
             section {
-                div.head { h2 { (language.say("Familiar networks", "Vertraute Netze")) } }
+                div.head { h2 { (language.say(msg::user_familiar_networks)) } }
                 p { (networks.join(", ")) }
                 @for (token, end) in status.tokens.iter().zip(lock_ends) {
                     p.soft {
-                        (say!(language, "Failed attempts on {0} from other networks: {1}.", "Fehlversuche für {0} aus anderen Netzen: {1}.", token.serial, token.attempts))
+                        (say!(language, user_failed_attempts_on_serial, serial = token.serial, attempts = token.attempts))
                         @if let Some(end) = end {
-                            (language.say(" Locked there until ", " Dort gesperrt bis ")) (end.render_inline(language)) "."
+                            (language.say(msg::user_locked_there_until)) (end.render_inline(language)) "."
                         } @else if token.is_locked {
-                            (language.say(" Locked there until you unlock it.", " Dort gesperrt, bis Sie es entsperren."))
+                            (language.say(msg::user_locked_there_until_unlock))
                         }
                     }
                 }

@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::person::{explanation, match_label};
 use tessera_core::decide::person::PersonState;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, name_of};
+use tessera_texts::{Language, msg, say};
 
 use super::view::UserPage;
 use crate::admin::user_list::view::status_label;
@@ -21,9 +20,9 @@ impl UserPage<'_> {
         let (style, label) = match self.status {
             Some(status) => status_label(language, status),
             None if person.state() == PersonState::Departed => {
-                (StatusStyle::Error, language.say("Departed", "Ausgeschieden"))
+                (StatusStyle::Error, language.say(msg::user_departed))
             }
-            None => (StatusStyle::Warn, language.say("Unknown", "Unbekannt")),
+            None => (StatusStyle::Warn, language.say(msg::user_unknown)),
         };
         html! {
             p #state {
@@ -32,7 +31,7 @@ impl UserPage<'_> {
             }
             @for (account, matched) in &person.accounts {
                 p.soft.small {
-                    (say!(language, "Linked account {0} in resolver {1}", "Verknüpftes Konto {0} im Resolver {1}", account.user_id, name_of(&account.resolver)))
+                    (say!(language, user_linked_account_user_id, user_id = account.user_id, resolver = name_of(&account.resolver)))
                     " (" (match_label(language, *matched)) ")"
                 }
             }
@@ -46,7 +45,7 @@ impl UserPage<'_> {
     pub(super) fn block_button(&self, language: Language) -> Html {
         html! {
             @if !self.is_blocked() && self.realm != ADMIN_REALM {
-                (button("", &format!("{}?ask=block-user", self.url()), None, language.say("Block…", "Blockieren…")))
+                (button("", &format!("{}?ask=block-user", self.url()), None, language.say(msg::user_block)))
             }
         }
     }
@@ -58,10 +57,10 @@ impl UserPage<'_> {
             suspended.filter(|(_, found)| found.may_resume).map(|(_, found)| &found.login).collect();
         html! {
             @if self.permissions.enable && self.is_blocked() {
-                (self.action_button("main", "unblock-user", language.say("Unblock", "Freigeben")))
+                (self.action_button("main", "unblock-user", language.say(msg::common_unblock)))
             } @else if self.permissions.enable {
                 @for login in logins {
-                    (self.action_button("", &format!("unblock-user {login}"), &say!(language, "Same person as {0}: resume the tokens", "Dieselbe Person wie {0}: Token wieder zulassen", login)))
+                    (self.action_button("", &format!("unblock-user {login}"), &say!(language, user_same_person_as_login, login)))
                 }
             }
         }
@@ -70,18 +69,16 @@ impl UserPage<'_> {
     /// `other_realms` share a resolver with this one.
     pub(super) fn block_dialog(&self, language: Language, other_realms: &[String]) -> Html {
         let content = html! {
-            p { (say!(language, "{0} can no longer log in to realm {1}, with or without a token, or sign in as an administrator. The tokens stay as they are.",
-                "{0} kann sich danach weder mit noch ohne Token im Realm {1} oder als Administrator anmelden. Die Token bleiben unverändert.", self.short_name, self.realm)) }
-            p { (language.say("Sessions end, and open invitations are revoked for good. Existing VPN or SSH connections stay open.",
-                "Sitzungen enden, und offene Einladungen werden endgültig widerrufen. Bestehende VPN- oder SSH-Verbindungen bleiben offen.")) }
+            p { (say!(language, user_short_name_can_no, short_name = self.short_name, realm = self.realm)) }
+            p { (language.say(msg::user_sessions_end_and_open)) }
             @if !other_realms.is_empty() {
-                p { (say!(language, "These realms have the same users, and need their own block: {0}.", "Diese Realms haben dieselben Benutzer und sind einzeln zu blockieren: {0}.", other_realms.join(", "))) }
+                p { (say!(language, user_these_realms_same_users, other_realms = other_realms.join(", "))) }
             }
-            (dialog_buttons(language, "stop", "block-user", language.say("Block", "Blockieren"), &self.url()))
+            (dialog_buttons(language, "stop", "block-user", language.say(msg::user_block_label), &self.url()))
         };
         html! {
             div.work.undo {
-                h1 { (say!(language, "Block {0}?", "{0} blockieren?", self.name)) }
+                h1 { (say!(language, user_block_name, name = self.name)) }
                 (self.form().wrap("card stack", &content))
             }
         }

@@ -1,8 +1,6 @@
 //! Renders the user page.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::{DiagnosisReason, OpenInvitation};
 use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::ProtectionStatus;
@@ -10,6 +8,7 @@ use tessera_core::decide::system::policy::EffectiveRule;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::user_status::UserStatus;
 use tessera_core::import::DEFAULT_DESCRIPTION;
+use tessera_texts::{Language, msg, say};
 
 use super::access::Access;
 use super::networks;
@@ -130,7 +129,7 @@ impl UserPage<'_> {
             class,
             &format!("/manage/tokens/new?user={user}"),
             Some(Icon::Plus),
-            language.say("New token", "Neues Token"),
+            language.say(msg::common_new_token),
         )
     }
 
@@ -151,8 +150,8 @@ impl UserPage<'_> {
                 (self.access.render_groups(language))
                 section {
                     div.head {
-                        h2 { (language.say("Recent logins", "Letzte Anmeldungen")) }
-                        @if self.events.may_view_log { a.small href=(events) { (language.say("All events", "Alle Ereignisse")) } }
+                        h2 { (language.say(msg::common_recent_logins)) }
+                        @if self.events.may_view_log { a.small href=(events) { (language.say(msg::common_all_events)) } }
                     }
                     (self.events.render(language, audit_event::table))
                 }
@@ -166,20 +165,17 @@ impl UserPage<'_> {
     pub(crate) fn disable_dialog(&self, language: Language, undo_days: u32) -> Html {
         let content = html! {
             p {
-                (say!(language, "{0} can no longer log in with a token, and is signed out. ",
-                    "{0} kann sich danach mit keinem Token mehr anmelden und wird abgemeldet. ", self.short_name))
+                (say!(language, user_short_name_can_no_longer, short_name = self.short_name))
                 (undo_notice(language, undo_days))
             }
-            p { (language.say("Open invitations are revoked for good. Existing VPN or SSH connections stay open. If the user has left, also disable the directory account.",
-                "Offene Einladungen werden endgültig widerrufen. Bestehende VPN- oder SSH-Verbindungen bleiben offen. Deaktivieren Sie bei einem Austritt auch das Verzeichniskonto.")) }
-            p { (language.say("To keep the user out even where no token is required, block them instead.",
-                "Soll sich der Benutzer auch ohne Token nicht anmelden können, blockieren Sie ihn stattdessen.")) }
+            p { (language.say(msg::user_open_invitations_revoked_for)) }
+            p { (language.say(msg::user_keep_user_out_even)) }
             ul { @for item in self.tokens { li { (item.kind.name(language)) " " span.soft { (item.serial) } } } }
-            (dialog_buttons(language, "stop", "block", language.say("Disable", "Deaktivieren"), &self.url()))
+            (dialog_buttons(language, "stop", "block", language.say(msg::common_disable), &self.url()))
         };
         html! {
             div.work.undo {
-                h1 { (say!(language, "Disable all tokens of {0}?", "Alle Token von {0} deaktivieren?", self.name)) }
+                h1 { (say!(language, user_disable_all_tokens_name, name = self.name)) }
                 (self.form().wrap("card stack", &content))
             }
         }
@@ -193,16 +189,16 @@ impl UserPage<'_> {
             header.head {
                 h1 { (self.name) }
                 @if let [only] = self.tokens {
-                    @if set_pin { (self.dialog_link("", only, "pin", language.say("Set PIN…", "PIN setzen…"))) }
+                    @if set_pin { (self.dialog_link("", only, "pin", language.say(msg::common_set_pin))) }
                 }
                 @if lost && self.tokens.iter().any(|item| item.state != TokenState::Pending) {
-                    (button("", &format!("{}?ask=lost", self.url()), None, language.say("Lost phone…", "Handy verloren…")))
+                    (button("", &format!("{}?ask=lost", self.url()), None, language.say(msg::user_lost_phone)))
                 }
                 // Offer this action even if the user has no active tokens, since the user may still have sessions or
                 // enrollment links.
                 @if disable && is_known {
-                    (self.action_button("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
-                    (button("", &format!("{}?ask=block", self.url()), None, language.say("Disable all tokens…", "Alle Token deaktivieren…")))
+                    (self.action_button("", "sign-out", language.say(msg::user_end_sessions)))
+                    (button("", &format!("{}?ask=block", self.url()), None, language.say(msg::user_disable_all_tokens)))
                     (self.block_button(language))
                 }
                 @if enroll && show_enroll { (self.new_token_button(if self.reason == DiagnosisReason::Ready { "main" } else { "" }, language)) }
@@ -213,11 +209,11 @@ impl UserPage<'_> {
     fn tokens(&self, language: Language) -> Html {
         html! {
             section {
-                div.head { h2 { (language.say("Tokens", "Token")) } }
+                div.head { h2 { (language.say(msg::common_tokens)) } }
                 @if self.are_tokens_unknown {
-                    p.problem { (language.say("Unknown while a resolver is unreachable.", "Unbekannt, solange ein Resolver nicht erreichbar ist.")) }
+                    p.problem { (language.say(msg::user_unknown_while_resolver_unreachable)) }
                 } @else if self.tokens.is_empty() {
-                    p.soft { (language.say("None.", "Keine.")) }
+                    p.soft { (language.say(msg::user_none)) }
                 } @else {
                     ul.card.items { @for item in self.tokens { (self.token(language, item)) } }
                 }
@@ -235,15 +231,15 @@ impl UserPage<'_> {
                 div {
                     h3 { a href={ (item.address) "?back=" (back) } { (name) } }
                     p.soft { (item.kind.name(language)) ", " (item.serial) }
-                    @if item.is_forbidden { p.problem { (language.say("Not allowed for this user’s logins", "Für Anmeldungen dieses Benutzers nicht erlaubt")) } }
+                    @if item.is_forbidden { p.problem { (language.say(msg::user_not_allowed_for_users)) } }
                 }
                 (state_badge(language, item.state))
                 @if item.state == TokenState::Locked && self.permissions.may_reset {
-                    (self.token_action_button("", item, "unlock", language.say("Unlock", "Entsperren")))
+                    (self.token_action_button("", item, "unlock", language.say(msg::common_unlock)))
                 } @else if item.state == TokenState::Disabled && self.permissions.enable {
-                    (self.token_action_button("", item, "enable", language.say("Enable", "Aktivieren")))
+                    (self.token_action_button("", item, "enable", language.say(msg::common_enable)))
                 }
-                a.button.round href={ (item.address) "?back=" (back) } aria-label=(say!(language, "Details for {0}", "Details zu {0}", item.serial)) { (Icon::More) }
+                a.button.round href={ (item.address) "?back=" (back) } aria-label=(say!(language, user_details_for_serial, serial = item.serial)) { (Icon::More) }
             }
         }
     }
@@ -253,11 +249,11 @@ impl UserPage<'_> {
         let section = html! {
             section {
                 div.head {
-                    h2 { (say!(language, "Effective policies for {0}", "Wirksame Richtlinien für {0}", self.short_name)) }
-                    a.small href="/manage/policies" { (language.say("Policies", "Richtlinien")) }
+                    h2 { (say!(language, user_effective_policies_for_short, short_name = self.short_name)) }
+                    a.small href="/manage/policies" { (language.say(msg::common_policies)) }
                 }
                 @if rules.is_empty() {
-                    p.soft { (language.say("No policies apply. Outside applications, the user enters the token PIN, then the code.", "Keine Richtlinie gilt. Außerhalb von Anwendungen gibt der Benutzer die Token-PIN und dann den Code ein.")) }
+                    p.soft { (language.say(msg::user_no_policies_apply_outside)) }
                 } @else {
                     ul.card.lines {
                         @for rule in rules {
@@ -268,7 +264,7 @@ impl UserPage<'_> {
             }
         };
         if self.folds_rules {
-            html! { details { summary.soft { (language.say("Advanced", "Erweitert")) } (section) } }
+            html! { details { summary.soft { (language.say(msg::common_advanced)) } (section) } }
         } else {
             section
         }

@@ -1,8 +1,8 @@
 //! Renders the user's recent sign-ins and changes.
 
 use maud::html;
-use tessera_api_http::language::Language;
 use tessera_core::audit::{REPLACES_TOKEN, SECOND_FACTOR_NEEDED};
+use tessera_texts::{Language, msg};
 
 use crate::components::audit_event::{Event, EventKind};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
@@ -10,32 +10,32 @@ use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 /// Describes a change in the portal's terms. Other events keep their audit log label.
 pub(super) fn label(language: Language, kind: &EventKind, detail: &str, info: &str) -> String {
     if *kind == EventKind::Challenged && detail.contains(SECOND_FACTOR_NEEDED) {
-        return language.say("Password accepted", "Passwort akzeptiert").to_owned();
+        return language.say(msg::portal_password_accepted).to_owned();
     }
     let EventKind::Call { path, success, .. } = kind else { return kind.label(language) };
     let (controller, action) = path.split_once('/').unwrap_or_default();
-    let (english, german) = match action.to_ascii_lowercase().as_str() {
-        _ if info.contains(REPLACES_TOKEN) => ("Sign-in method replaced", "Anmeldemethode ersetzt"),
-        "init" | "assign" => ("Sign-in method added", "Anmeldemethode hinzugefügt"),
-        "enroll" => ("Setup started", "Einrichtung gestartet"),
-        "invite" => ("Setup link created", "Einrichtungslink erzeugt"),
-        "link" => ("Setup link used", "Einrichtungslink verwendet"),
-        "delete" | "remove" | "unassign" => ("Sign-in method removed", "Anmeldemethode entfernt"),
-        "losttoken" => ("Sign-in method replaced", "Anmeldemethode ersetzt"),
-        "enable" => ("Sign-in method enabled", "Anmeldemethode aktiviert"),
-        "disable" => ("Sign-in method disabled", "Anmeldemethode deaktiviert"),
-        "reset" => ("Sign-in method unlocked", "Anmeldemethode entsperrt"),
-        "resync" => ("Sign-in method resynced", "Anmeldemethode synchronisiert"),
-        "setpin" => ("PIN set", "PIN gesetzt"),
+    let text = match action.to_ascii_lowercase().as_str() {
+        _ if info.contains(REPLACES_TOKEN) => msg::portal_sign_in_method_replaced,
+        "init" | "assign" => msg::portal_sign_in_method_added,
+        "enroll" => msg::portal_setup_started,
+        "invite" => msg::portal_setup_link_created,
+        "link" => msg::portal_setup_link_used,
+        "delete" | "remove" | "unassign" => msg::portal_sign_in_method_removed,
+        "losttoken" => msg::portal_sign_in_method_replaced,
+        "enable" => msg::portal_sign_in_method_enabled,
+        "disable" => msg::portal_sign_in_method_disabled,
+        "reset" => msg::portal_sign_in_method_unlocked,
+        "resync" => msg::portal_sign_in_method_resynced,
+        "setpin" => msg::common_pin_set,
         _ => return kind.label(language),
     };
     let text = match (*success, action) {
-        (true, _) => language.say(english, german),
-        (false, "link") => language.say("Setup link rejected", "Einrichtungslink abgelehnt"),
-        (false, _) => language.say("Unsuccessful change", "Änderung fehlgeschlagen"),
+        (true, _) => language.say(text),
+        (false, "link") => language.say(msg::portal_setup_link_rejected),
+        (false, _) => language.say(msg::portal_unsuccessful_change),
     };
     match controller {
-        "admin" => format!("{text} {}", language.say("by an administrator", "(Administrator)")),
+        "admin" => format!("{text} {}", language.say(msg::portal_by_administrator)),
         _ => text.to_owned(),
     }
 }
@@ -57,13 +57,10 @@ pub(crate) fn render(viewer: Viewer<'_>, events: &[(String, Event)]) -> PortalPa
             }
         }
         p.after {
-            (viewer.say("Don’t recognize something? Change your password and contact ", "Kommt Ihnen etwas unbekannt vor? Ändern Sie Ihr Passwort und informieren Sie "))
-            a href="/selfservice/help" { (viewer.say("your help desk", "Ihren Helpdesk")) } "."
+            (viewer.say(msg::portal_dont_recognize_something_change))
+            a href="/selfservice/help" { (viewer.say(msg::portal_help_desk)) } "."
         }
     };
-    let lead = viewer.say(
-        "Your recent sign-ins and changes, newest first.",
-        "Ihre letzten Anmeldungen und Änderungen, die neuesten zuerst.",
-    );
-    PortalPage::new(Layout::Task, viewer.say("Recent activity", "Letzte Aktivitäten"), lead, body)
+    let lead = viewer.say(msg::portal_recent_sign_ins_and);
+    PortalPage::new(Layout::Task, viewer.say(msg::portal_recent_activity), lead, body)
 }

@@ -2,6 +2,7 @@
 
 use maud::{Html, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
+use tessera_texts::msg;
 
 use crate::components::{Icon, field};
 use crate::selfservice::form_error::{FormError, error_note};
@@ -17,65 +18,21 @@ pub(crate) fn needs_no_input(code: &str) -> bool {
 }
 
 fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static str)) {
-    let (icon, [name, hint], [name_de, hint_de]) = match code {
-        "totp" => (
-            Icon::Phone,
-            ["Authenticator app", "Your phone shows a code"],
-            ["Authenticator-App", "Ihr Handy zeigt einen Code"],
-        ),
-        "fido2" => (
-            Icon::Fingerprint,
-            ["Passkey", "Fingerprint, face or security key"],
-            ["Passkey", "Fingerabdruck, Gesicht oder Sicherheitsschlüssel"],
-        ),
-        "push" => (
-            Icon::Phone,
-            ["Push notification", "Approve sign-ins with a tap"],
-            ["Push-Nachricht", "Sie bestätigen per Fingertipp"],
-        ),
-        "tan" => (
-            Icon::Lines,
-            ["Recovery codes", "Ten single-use codes"],
-            ["Notfallcodes", "Zehn Codes auf Papier"],
-        ),
-        "stock" => (
-            Icon::Token,
-            ["Hardware token", "A device issued to you"],
-            ["Hardware-Token", "Ein Gerät, das Sie bekommen haben"],
-        ),
-        "sms" => (
-            Icon::Message,
-            ["SMS", "We send a code to your phone"],
-            ["SMS", "Wir senden einen Code an Ihr Handy"],
-        ),
-        "email" => (
-            Icon::Envelope,
-            ["Email", "We send a code to your inbox"],
-            ["E-Mail", "Wir senden einen Code an Ihre Adresse"],
-        ),
-        "qr" => (
-            Icon::Phone,
-            ["QR code login", "Works when your phone is offline"],
-            ["QR-Code-Anmeldung", "Funktioniert auch offline"],
-        ),
-        "yubico" => {
-            (Icon::Key, ["YubiKey", "It types the code for you"], ["YubiKey", "Er tippt den Code für Sie"])
-        }
-        "hmac" => (
-            Icon::Phone,
-            ["Counter-based app (HOTP)", "Tap to get a new code"],
-            ["Zählerbasierte App (HOTP)", "Ein neuer Code auf Knopfdruck"],
-        ),
-        "motp" => {
-            (Icon::Phone, ["mOTP app", "An app with its own PIN"], ["mOTP-App", "Eine App mit eigener PIN"])
-        }
-        _ => (
-            Icon::Lock,
-            ["Second password", "A static password"],
-            ["Zweites Passwort", "Ein festes Passwort"],
-        ),
+    let (icon, name, hint) = match code {
+        "totp" => (Icon::Phone, msg::common_authenticator_app, msg::portal_phone_shows_code),
+        "fido2" => (Icon::Fingerprint, msg::common_passkey, msg::portal_fingerprint_face_or_security),
+        "push" => (Icon::Phone, msg::common_push_notification, msg::portal_approve_sign_ins_with),
+        "tan" => (Icon::Lines, msg::common_recovery_codes, msg::portal_ten_single_use_codes),
+        "stock" => (Icon::Token, msg::common_hardware_token, msg::portal_device_issued),
+        "sms" => (Icon::Message, msg::common_sms, msg::portal_we_send_code_phone),
+        "email" => (Icon::Envelope, msg::common_email, msg::portal_we_send_code_inbox),
+        "qr" => (Icon::Phone, msg::common_qr_code_login, msg::portal_works_when_phone_offline),
+        "yubico" => (Icon::Key, msg::common_yubikey, msg::portal_types_code_for),
+        "hmac" => (Icon::Phone, msg::common_counter_based_app_hotp, msg::portal_tap_get_new_code),
+        "motp" => (Icon::Phone, msg::common_motp_app, msg::portal_app_with_own_pin),
+        _ => (Icon::Lock, msg::portal_second_password, msg::portal_static_password),
     };
-    (icon, (viewer.say(name, name_de), viewer.say(hint, hint_de)))
+    (icon, (viewer.say(name), viewer.say(hint)))
 }
 
 pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Html {
@@ -93,21 +50,10 @@ pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Html {
 
 pub(crate) fn type_picker(viewer: Viewer<'_>, codes: &[&str]) -> PortalPage {
     let lead = match codes {
-        [] => viewer.say(
-            "You cannot add a sign-in method yourself. Contact your help desk.",
-            "Sie können selbst keine Anmeldemethode hinzufügen. Wenden Sie sich an Ihren Helpdesk.",
-        ),
-        _ => viewer.say(
-            "Choose how you want to verify your identity.",
-            "Wie möchten Sie bestätigen, dass Sie es sind?",
-        ),
+        [] => viewer.say(msg::portal_cannot_add_sign_in),
+        _ => viewer.say(msg::portal_choose_how_want_verify),
     };
-    PortalPage::new(
-        Layout::Task,
-        viewer.say("Add a sign-in method", "Methode hinzufügen"),
-        lead,
-        type_list(viewer, codes),
-    )
+    PortalPage::new(Layout::Task, viewer.say(msg::portal_add_sign_in_method), lead, type_list(viewer, codes))
 }
 
 #[derive(Clone, Debug)]
@@ -138,30 +84,25 @@ impl EnrollForm<'_> {
         let content = html! {
             (error_note(viewer, self.error.as_ref()))
             @match self.code {
-                "sms" => (line("typed", "tel", viewer.say("Phone number", "Handynummer"))),
-                "email" => (line("typed", "email", viewer.say("Email address", "E-Mail-Adresse"))),
-                "yubico" => (line("typed", "password", viewer.say("Touch your YubiKey", "Berühren Sie Ihren YubiKey"))),
-                "pw" => (line("otpkey", "password", viewer.say("Second password", "Zweites Passwort"))),
+                "sms" => (line("typed", "tel", viewer.say(msg::portal_phone_number))),
+                "email" => (line("typed", "email", viewer.say(msg::common_email_address))),
+                "yubico" => (line("typed", "password", viewer.say(msg::portal_touch_yubikey))),
+                "pw" => (line("otpkey", "password", viewer.say(msg::portal_second_password))),
                 "motp" => {
-                    (line("otpkey", "password", viewer.say("Secret shown in the app", "Secret aus der App")))
-                    (line("otppin", "password", viewer.say("App PIN", "PIN der App")))
+                    (line("otpkey", "password", viewer.say(msg::portal_secret_shown_in_app)))
+                    (line("otppin", "password", viewer.say(msg::common_app_pin)))
                 }
                 "stock" => {
                     (line("typed", "text", match self.accepts_code {
-                        true => viewer.say("Serial number (on the back) or current code", "Seriennummer auf der Rückseite oder ein Code"),
-                        false => viewer.say("Serial number (on the back)", "Seriennummer auf der Rückseite"),
+                        true => viewer.say(msg::portal_serial_number_on_back),
+                        false => viewer.say(msg::portal_serial_number_on_back_label),
                     }))
-                    @if let Some(rule) = &self.pin { (pin::pin_input_field(rule, viewer, viewer.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
+                    @if let Some(rule) = &self.pin { (pin::pin_input_field(rule, viewer, viewer.say(msg::portal_choose_pin), false)) }
                 }
-                "tan" => p { (viewer.say(
-                    "Each code signs you in once if you don’t have your phone. Any previous recovery codes will \
-                     stop working.",
-                    "Mit jedem Code können Sie sich einmal ohne Ihr Handy anmelden. Frühere Notfallcodes werden \
-                     ungültig.",
-                )) },
+                "tan" => p { (viewer.say(msg::portal_each_code_signs_in)) },
                 _ => {}
             }
-            button.button.main.wide { (if self.code == "tan" { viewer.say("Show my codes", "Codes anzeigen") } else { viewer.say("Set up", "Einrichten") }) }
+            button.button.main.wide { (if self.code == "tan" { viewer.say(msg::portal_show_my_codes) } else { viewer.say(msg::portal_set_up) }) }
         };
         let (_, (name, hint)) = type_label(viewer, self.code);
         PortalPage::narrow(

@@ -1,9 +1,9 @@
 //! Renders the portal's home page: account status, sign-in methods and troubleshooting links.
 
 use maud::{Html, html};
-use tessera_api_http::say;
 use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_core::record::TokenType;
+use tessera_texts::{Label, msg, say};
 
 use crate::components::{Icon, Note, Tone};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer, invitation_note};
@@ -42,52 +42,43 @@ impl Home<'_> {
             @if self.methods.is_empty() { (enroll::view::type_list(viewer, self.enrollable_types)) } @else {
                 section.block {
                     div.head {
-                        h2 { (viewer.say("Your sign-in methods", "Ihre Methoden")) }
-                        @if !self.enrollable_types.is_empty() { a.button.main href="/selfservice/new" { (Icon::Plus) (viewer.say("Add another", "Hinzufügen")) } }
+                        h2 { (viewer.say(msg::portal_sign_in_methods)) }
+                        @if !self.enrollable_types.is_empty() { a.button.main href="/selfservice/new" { (Icon::Plus) (viewer.say(msg::portal_add_another)) } }
                     }
                     ul.card { @for method in self.methods { (method.list_item(viewer, &buttons(viewer, method))) } }
                 }
             }
             (self.next_steps)
-            @if has_help { section.block { h2 { (viewer.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (self.help_links(viewer)) } } }
+            @if has_help { section.block { h2 { (viewer.say(msg::portal_need_help)) } ul.offers { (self.help_links(viewer)) } } }
         };
         PortalPage::new(Layout::Home, &title, lead, body)
     }
 
     fn headline(&self, viewer: Viewer<'_>) -> (String, &'static str) {
         let (language, name) = (viewer.language, self.name);
-        let helpdesk = viewer.say(
-            "Your help desk can set up a sign-in method for you.",
-            "Ihr Helpdesk kann eine Anmeldemethode für Sie einrichten.",
-        );
+        let helpdesk = viewer.say(msg::portal_help_desk_can_set);
         let or_helpdesk = |text| if self.enrollable_types.is_empty() { helpdesk } else { text };
         match self.methods.iter().filter(|method| method.state == State::Ready).count() {
             0 if self.methods.is_empty() => (
-                say!(language, "Protect your account, {name}", "Schützen Sie Ihr Konto"),
-                or_helpdesk(viewer.say("Choose how to verify your identity. It only takes a minute.", "Wählen Sie, wie Sie Anmeldungen bestätigen. Das dauert eine Minute.")),
+                say!(language, portal_protect_account_name, name),
+                or_helpdesk(viewer.say(msg::portal_choose_how_verify_identity)),
             ),
-            0 => (
-                say!(language, "You cannot sign in at the moment, {name}", "Sie können sich im Moment nicht anmelden"),
-                viewer.say("None of your sign-in methods is available. If the options below don’t help, contact your help desk.", "Keine Ihrer Anmeldemethoden ist verfügbar. Wenn hier nichts hilft, wenden Sie sich an Ihren Helpdesk."),
-            ),
-            _ if self.has_lost_phone() => (
-                say!(language, "Replace your lost phone, {name}", "Ersetzen Sie Ihr verlorenes Handy"),
-                viewer.say("Set up a new one, or delete the methods that you reported as lost.", "Richten Sie ein neues ein oder löschen Sie die als verloren gemeldeten Methoden."),
-            ),
+            0 => {
+                (say!(language, portal_cannot_sign_in_at, name), viewer.say(msg::portal_none_sign_in_methods))
+            }
+            _ if self.has_lost_phone() => {
+                (say!(language, portal_replace_lost_phone_name, name), viewer.say(msg::portal_set_up_new_one))
+            }
             1 => (
-                say!(language, "You have one sign-in method, {name}", "Sie haben nur eine Anmeldemethode"),
+                say!(language, portal_one_sign_in_method, name),
                 match self.enrollable_types {
-                    [] => viewer.say("If you lose it, contact your help desk.", "Wenn Sie sie verlieren, wenden Sie sich an Ihren Helpdesk."),
-                    _ => viewer.say("Add a second one so you aren’t locked out if you lose your phone.", "Fügen Sie eine zweite hinzu, für den Fall, dass Sie Ihr Handy verlieren."),
+                    [] => viewer.say(msg::portal_if_lose_contact_help),
+                    _ => viewer.say(msg::portal_add_second_one_so),
                 },
             ),
-            _ => (
-                say!(language, "You are well protected, {name}", "Sie sind gut geschützt"),
-                viewer.say(
-                    "You have more than one sign-in method. If you lose one, you can use another.",
-                    "Sie haben mehrere Anmeldemethoden. Wenn Sie eine verlieren, können Sie eine andere verwenden.",
-                ),
-            ),
+            _ => {
+                (say!(language, portal_well_protected_name, name), viewer.say(msg::portal_more_than_one_sign))
+            }
         }
     }
 
@@ -102,8 +93,8 @@ impl Home<'_> {
             .filter_map(|method| method.codes_left)
             .max()
             .is_some_and(|left| left <= LOW_CODES_THRESHOLD);
-        let renew = html! { a.button href="/selfservice/new/tan" { (viewer.say("Get new ones…", "Neue erzeugen…")) } };
-        let title = viewer.say("Your recovery codes are running out", "Ihre Notfallcodes gehen zur Neige");
+        let renew = html! { a.button href="/selfservice/new/tan" { (viewer.say(msg::portal_get_new_ones)) } };
+        let title = viewer.say(msg::portal_recovery_codes_running_out);
         let note = Note {
             tone: Tone::Warn,
             title,
@@ -114,29 +105,12 @@ impl Home<'_> {
     }
 
     fn help_links(&self, viewer: Viewer<'_>) -> Html {
-        let label = |name: [&'static str; 2], hint: [&'static str; 2]| {
-            (viewer.say(name[0], name[1]), viewer.say(hint[0], hint[1]))
-        };
-        let lost = label(
-            ["I lost my phone", "Mein Handy ist weg"],
-            ["Disable it and set up a replacement", "Deaktivieren und ersetzen"],
-        );
-        let moved = label(
-            ["I have a new phone", "Ich habe ein neues Handy"],
-            ["Switch over in about a minute", "Aufs neue Handy wechseln"],
-        );
-        let refused = label(
-            ["My codes don’t work", "Meine Codes werden abgelehnt"],
-            ["Resync your app or token", "App oder Token synchronisieren"],
-        );
-        let pin = label(
-            ["Change my PIN", "Meine PIN ändern"],
-            ["The PIN you enter before the code", "Wird vor dem Code eingegeben"],
-        );
-        let activity = label(
-            ["Recent activity", "Letzte Aktivitäten"],
-            ["Review your sign-ins and changes", "Ihre letzten Anmeldungen"],
-        );
+        let label = |name: Label, hint: Label| (viewer.say(name), viewer.say(hint));
+        let lost = label(msg::portal_i_lost_my_phone, msg::portal_disable_and_set_up);
+        let moved = label(msg::portal_i_new_phone, msg::portal_switch_over_in_about);
+        let refused = label(msg::common_my_codes_dont_work, msg::portal_resync_app_or_token);
+        let pin = label(msg::portal_change_my_pin, msg::portal_pin_enter_before_code);
+        let activity = label(msg::portal_recent_activity, msg::portal_review_sign_ins_and);
         html! {
             @if self.may_block { (viewer.menu_item("/selfservice/lost", None, Icon::Phone, lost)) }
             @match self.phones {
@@ -154,12 +128,12 @@ impl Home<'_> {
 fn buttons(viewer: Viewer<'_>, method: &TokenCard) -> Html {
     let name = method.name(viewer.language);
     let verb = if method.state == State::Pending {
-        viewer.say("Finish", "Abschließen")
+        viewer.say(msg::portal_finish)
     } else {
-        viewer.say("Test", "Testen")
+        viewer.say(msg::common_test)
     };
     html! {
         @if method.may_verify { (viewer.form(&method.verify_url(viewer.flow), "ask", "", &html! { button.button.bare aria-label={ (verb) ": " (name) } { (verb) } })) }
-        a.button.round href=(method.url()) aria-label=(say!(viewer.language, "Manage {name}", "{name} verwalten")) { (Icon::More) }
+        a.button.round href=(method.url()) aria-label=(say!(viewer.language, portal_manage_name, name)) { (Icon::More) }
     }
 }

@@ -3,6 +3,7 @@
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_core::decide::selfservice::pin_rule::PinRule;
+use tessera_texts::msg;
 
 use crate::components::form::url_encode;
 use crate::components::{authenticator, field, hidden_input, token};
@@ -91,7 +92,7 @@ impl FactorForm {
                 (hidden_input("csrf_token", viewer.csrf)) (hidden_input("do", action)) (viewer.flow.hidden_fields())
                 (hidden_input("serial", &self.serial)) (hidden_input("transaction", &self.transaction))
                 (error_note(viewer, self.error.as_ref()))
-                @if let Some(rule) = &self.pin { (pin::pin_input_field(rule, viewer, viewer.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
+                @if let Some(rule) = &self.pin { (pin::pin_input_field(rule, viewer, viewer.say(msg::portal_choose_pin), false)) }
                 (self.fields(viewer, button))
             }
         }
@@ -105,43 +106,43 @@ impl FactorForm {
                 FactorInput::Text => {
                     (field("otp", if self.name.is_empty() { "Code" } else { &self.name }, "", None,
                         &html! { input.input #otp type="password" name="otp" autocomplete="off" required autofocus; }))
-                    (wide_button(viewer.say("Confirm", "Bestätigen")))
+                    (wide_button(viewer.say(msg::portal_confirm)))
                 }
                 FactorInput::PinAndCode { is_pin_first } => {
                     @let hint = match is_pin_first {
-                        true => viewer.say("Enter your token’s PIN and then its code, without a space.", "Geben Sie die PIN Ihres Tokens und direkt dahinter den Code ein."),
-                        false => viewer.say("Enter the code and then your token’s PIN, without a space.", "Geben Sie den Code und direkt dahinter die PIN Ihres Tokens ein."),
+                        true => viewer.say(msg::portal_enter_tokens_pin_and),
+                        false => viewer.say(msg::portal_enter_code_and_then),
                     };
-                    (secret_field(viewer.say("PIN and code", "PIN und Code"), hint))
-                    (wide_button(viewer.say("Confirm", "Bestätigen")))
+                    (secret_field(viewer.say(msg::portal_pin_and_code), hint))
+                    (wide_button(viewer.say(msg::portal_confirm)))
                 }
                 FactorInput::Pin => {
-                    (secret_field(&format!("PIN · {}", self.name), viewer.say("Enter only your token’s PIN.", "Geben Sie nur die PIN Ihres Tokens ein.")))
-                    (wide_button(viewer.say("Send request", "Anfrage senden")))
+                    (secret_field(&format!("PIN · {}", self.name), viewer.say(msg::portal_enter_only_tokens_pin)))
+                    (wide_button(viewer.say(msg::portal_send_request)))
                 }
                 FactorInput::Phone { prompt, image, takes_code, needs_refresh } => {
                     @if let Some(image) = image {
-                        p { (viewer.say("Scan this with the app on your phone.", "Scannen Sie den QR-Code mit der App auf Ihrem Handy.")) }
-                        img.qr.large src=(image) alt=(viewer.say("QR code", "QR-Code"));
+                        p { (viewer.say(msg::portal_scan_with_app_on)) }
+                        img.qr.large src=(image) alt=(viewer.say(msg::common_qr_code));
                     } @else {
-                        p { (viewer.say("Open the app on your phone and confirm.", "Öffnen Sie die App auf Ihrem Handy und bestätigen Sie die Anfrage.")) }
-                        @if !prompt.is_empty() { p { (viewer.say("Tap ", "Tippen Sie auf ")) b.secret { (prompt) } } }
+                        p { (viewer.say(msg::portal_open_app_on_phone)) }
+                        @if !prompt.is_empty() { p { (viewer.say(msg::portal_tap)) b.secret { (prompt) } } }
                         @if *needs_refresh { p.soft { (authenticator::refresh_hint(viewer.language)) } }
                     }
                     @if *takes_code {
-                        (field("otp", viewer.say("Code, if your phone shows one", "Code, falls Ihr Handy einen zeigt"), "", None,
+                        (field("otp", viewer.say(msg::portal_code_if_phone_shows), "", None,
                             &html! { input.input #otp name="otp" inputmode="numeric" autocomplete="off"; }))
                     }
-                    (wide_button(viewer.say("I have confirmed it", "Ich habe bestätigt")))
+                    (wide_button(viewer.say(msg::portal_i_confirmed)))
                 }
-                FactorInput::Pairing(_) => (wide_button(viewer.say("I have scanned it", "Ich habe gescannt"))),
-                FactorInput::Passkey(_) => { (hidden_input("otp", "")) (passkey_errors(viewer)) (wide_button(viewer.say("Use my passkey", "Passkey verwenden"))) }
+                FactorInput::Pairing(_) => (wide_button(viewer.say(msg::portal_i_scanned))),
+                FactorInput::Passkey(_) => { (hidden_input("otp", "")) (passkey_errors(viewer)) (wide_button(viewer.say(msg::common_use_my_passkey))) }
                 FactorInput::NewPasskey(_) => {
                     (hidden_input("attestationResponse", "")) (passkey_errors(viewer))
-                    (wide_button(viewer.say("Create passkey", "Passkey anlegen")))
+                    (wide_button(viewer.say(msg::portal_create_passkey)))
                 }
-                FactorInput::Challenge if self.completes_enrollment => (wide_button(viewer.say("Continue", "Weiter"))),
-                FactorInput::Challenge => (wide_button(viewer.say("Send request", "Anfrage senden"))),
+                FactorInput::Challenge if self.completes_enrollment => (wide_button(viewer.say(msg::common_continue))),
+                FactorInput::Challenge => (wide_button(viewer.say(msg::portal_send_request))),
             }
         }
     }
@@ -156,11 +157,11 @@ impl FactorForm {
                 div.try {
                     input.input.digits #otp name="otp" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits)
                         aria-describedby="otp-help" required autofocus[has_focus];
-                    button.button.(class) { (if self.completes_enrollment { viewer.say("Finish", "Fertig") } else { viewer.say("Confirm", "Bestätigen") }) }
+                    button.button.(class) { (if self.completes_enrollment { viewer.say(msg::common_finish) } else { viewer.say(msg::portal_confirm) }) }
                 }
                 p.soft.small.hint #otp-help {
-                    (viewer.say("Enter only the code.", "Geben Sie nur den Code ein."))
-                    @if digits > 0 { " " (viewer.say("The code is checked as soon as you finish typing.", "Der Code wird geprüft, sobald er vollständig ist.")) }
+                    (viewer.say(msg::portal_enter_only_code))
+                    @if digits > 0 { " " (viewer.say(msg::common_code_checked_as_soon)) }
                 }
             }
         }
@@ -173,11 +174,7 @@ fn secret_field(label: &str, hint: &str) -> Html {
 }
 
 pub(crate) fn passkey_errors(viewer: Viewer<'_>) -> Html {
-    let wrong_domain = viewer.say(
-        "Passkeys do not work at this address. Contact your help desk.",
-        "Unter dieser Adresse funktionieren keine Passkeys. Wenden Sie sich an Ihren Helpdesk.",
-    );
-    let duplicate =
-        viewer.say("This device already has your passkey.", "Ihr Passkey ist schon auf diesem Gerät.");
+    let wrong_domain = viewer.say(msg::portal_passkeys_do_not_work);
+    let duplicate = viewer.say(msg::portal_device_already_passkey);
     token::passkey_errors(viewer.language, duplicate, wrong_domain)
 }

@@ -1,6 +1,7 @@
 //! Renders the test login pages under `/auth`.
 
 use maud::html;
+use tessera_texts::msg;
 
 use crate::components::form::text;
 use crate::components::{Note, Tone, field, hidden_input};
@@ -35,36 +36,33 @@ impl TestLoginPage<'_> {
             )
         };
         let verdict = self.accepted.map(|accepted| match accepted {
-            true => (Tone::Success, viewer.say("Login successful", "Anmeldung erfolgreich")),
-            false => (Tone::Error, viewer.say("Login failed", "Anmeldung abgelehnt")),
+            true => (Tone::Success, viewer.say(msg::portal_login_successful)),
+            false => (Tone::Error, viewer.say(msg::portal_login_failed)),
         });
         let pages = [
-            ("/auth/index", viewer.say("PIN and code in one field", "PIN und Code in einem Feld")),
-            ("/auth/index3", viewer.say("PIN and code in separate fields", "PIN und Code getrennt")),
-            ("/auth/challenge-response", viewer.say("Challenge-response", "Challenge-Response")),
+            ("/auth/index", viewer.say(msg::portal_pin_and_code_in)),
+            ("/auth/index3", viewer.say(msg::portal_pin_and_code_in_separate)),
+            ("/auth/challenge-response", viewer.say(msg::portal_challenge_response)),
         ];
         let body = html! {
             form.card.form-card method="post" action=(self.address) data-wait=[self.poll_url] {
                 @if let Some((tone, title)) = verdict { div role="status" { (Note { tone, title, text: "", buttons: None }.inline()) } }
                 @if let Some((transaction, message)) = self.challenge {
                     (hidden_input("user", self.user)) (hidden_input("transactionid", transaction)) (hidden_input("ticket", self.ticket))
-                    @if let Some(image) = self.image { img.qr.large src=(image) alt=(viewer.say("QR code", "QR-Code")); }
+                    @if let Some(image) = self.image { img.qr.large src=(image) alt=(viewer.say(msg::common_qr_code)); }
                     @if !message.is_empty() { p { (message) } }
-                    (secret("pass", viewer.say("Response", "Antwort")))
+                    (secret("pass", viewer.say(msg::common_response)))
                 } @else {
-                    (field("user", viewer.say("Username", "Benutzername"), "", None, &text("user", "text", self.user)))
-                    (secret("pass", if self.has_separate_pin_field || self.accepts_challenge_data { "PIN" } else { viewer.say("PIN and code", "PIN und Code") }))
+                    (field("user", viewer.say(msg::common_username), "", None, &text("user", "text", self.user)))
+                    (secret("pass", if self.has_separate_pin_field || self.accepts_challenge_data { "PIN" } else { viewer.say(msg::portal_pin_and_code) }))
                     @if self.has_separate_pin_field { (secret("otp", "Code")) }
-                    @if self.accepts_challenge_data { (field("data", viewer.say("Challenge data", "Text für das Gerät"), "", None, &text("data", "text", ""))) }
+                    @if self.accepts_challenge_data { (field("data", viewer.say(msg::portal_challenge_data), "", None, &text("data", "text", ""))) }
                 }
-                button.button.main.wide { (viewer.say("Check", "Prüfen")) }
+                button.button.main.wide { (viewer.say(msg::portal_check)) }
             }
             ul.else { @for (address, name) in pages { @if address != self.address { li { a href=(address) { (name) } } } } }
         };
-        let lead = viewer.say(
-            "This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
-            "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch.",
-        );
-        PortalPage::narrow(viewer.say("Test a login", "Anmeldung testen"), lead, body)
+        let lead = viewer.say(msg::common_real_login_uses_up);
+        PortalPage::narrow(viewer.say(msg::portal_test_login), lead, body)
     }
 }

@@ -1,9 +1,8 @@
 //! Renders a sign-in method and its actions.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::tokens::state::TokenState as State;
+use tessera_texts::{Language, msg, say};
 
 use crate::components::form::url_encode;
 use crate::components::token::{TokenTypeLabel, state_badge};
@@ -50,13 +49,13 @@ impl TokenCard {
         let (language, name, target) = (viewer.language, self.name(viewer.language), &self.target);
         let label = match self.token_type {
             "sms" | "email" if !target.is_empty() => {
-                return say!(language, "Send a code to {target}", "Code an {target} senden");
+                return say!(language, portal_send_code_target, target);
             }
-            "voice" if !target.is_empty() => return say!(language, "Call {target}", "{target} anrufen"),
-            "tan" => return viewer.say("Use a recovery code", "Notfallcode verwenden").to_owned(),
-            "fido2" => return viewer.say("Use my passkey", "Passkey verwenden").to_owned(),
-            "push" | "qr" => viewer.say("Confirm on my phone", "Am Handy bestätigen"),
-            _ => return say!(language, "Use “{name}”", "„{name}“ verwenden"),
+            "voice" if !target.is_empty() => return say!(language, portal_call_target, target),
+            "tan" => return viewer.say(msg::portal_use_recovery_code).to_owned(),
+            "fido2" => return viewer.say(msg::common_use_my_passkey).to_owned(),
+            "push" | "qr" => viewer.say(msg::portal_confirm_on_my_phone),
+            _ => return say!(language, portal_use_name, name),
         };
         if self.description.is_empty() { label.to_owned() } else { format!("{label} ({name})") }
     }
@@ -70,10 +69,10 @@ impl TokenCard {
                     b { (self.name(language)) }
                     p.soft {
                         @if !self.description.is_empty() { span { (self.kind().name(language)) } " " }
-                        @if let Some(left) = self.codes_left { span { (say!(language, "{left} left", "noch {left}")) } " " }
+                        @if let Some(left) = self.codes_left { span { (say!(language, portal_left_left, left)) } " " }
                         @else if !self.target.is_empty() { span { (self.target) } " " }
                         @else if self.description.is_empty() { span { (self.serial) } " " }
-                        @if let Some(used) = &self.last_used { span { (viewer.say("last used ", "zuletzt benutzt ")) (used.render_inline(language)) } }
+                        @if let Some(used) = &self.last_used { span { (viewer.say(msg::common_last_used)) (used.render_inline(language)) } }
                     }
                     @if self.state != State::Ready { p { (state_badge(language, self.state)) } }
                 }
@@ -87,14 +86,14 @@ impl TokenCard {
         let body = html! {
             div.card.form-card data-address=(prompt.address) { (prompt.render(viewer, "main")) }
             @if may_renew {
-                div.else { (viewer.form(&prompt.address, "renew", "", &html! { button.plain.link { (viewer.say("Start over", "Von vorn beginnen")) } })) }
+                div.else { (viewer.form(&prompt.address, "renew", "", &html! { button.plain.link { (viewer.say(msg::portal_start_over)) } })) }
             }
             (viewer.other_method_link())
         };
         let title = if prompt.completes_enrollment {
-            viewer.say("Finish setting up", "Einrichtung abschließen")
+            viewer.say(msg::common_finish_setting_up)
         } else {
-            viewer.say("Test your sign-in method", "Methode testen")
+            viewer.say(msg::portal_test_sign_in_method)
         };
         PortalPage::narrow(title, format!("{} {}", self.name(viewer.language), self.target).trim(), body)
     }
@@ -124,24 +123,24 @@ impl TokenPage<'_> {
                 p { (state_badge(viewer.language, method.state)) }
                 @if is_allowed("rename") {
                     (viewer.form(&address, "rename", "card form-card", &html! {
-                        (field("description", "Name", viewer.say("For example: Work phone", "Zum Beispiel: Diensthandy"), None,
+                        (field("description", "Name", viewer.say(msg::portal_for_example_work_phone), None,
                             &html! { input.input #description name="description" value=(method.description) maxlength="80" aria-describedby="description-help"; }))
-                        div.buttons { button.button.main { (viewer.say("Save", "Speichern")) } }
+                        div.buttons { button.button.main { (viewer.say(msg::common_save)) } }
                     }))
                 }
                 @if is_allowed("pin") {
                     (viewer.form(&address, "pin", "card form-card", &html! {
-                        (field("pin", viewer.say("App PIN", "PIN der App"), "", None, &html! { input.input #pin type="password" name="pin" autocomplete="off" required; }))
-                        div.buttons { button.button { (viewer.say("Set PIN", "PIN setzen")) } }
+                        (field("pin", viewer.say(msg::common_app_pin), "", None, &html! { input.input #pin type="password" name="pin" autocomplete="off" required; }))
+                        div.buttons { button.button { (viewer.say(msg::portal_set_pin)) } }
                     }))
                 }
                 div.buttons {
-                    @if is_allowed("reset") { (viewer.button(&address, "reset", "", viewer.say("Unlock", "Entsperren"))) }
-                    @if is_allowed("enable") { (viewer.button(&address, "enable", "", viewer.say("Enable", "Aktivieren"))) }
-                    @if self.is_last || !self.may_enable { (ask("disable", "", viewer.say("Disable", "Deaktivieren"))) }
-                    @else if is_allowed("disable") { (viewer.button(&address, "disable", "", viewer.say("Disable", "Deaktivieren"))) }
-                    (ask("unassign", "", viewer.say("Unassign", "Zuweisung aufheben")))
-                    (ask("delete", "stop", viewer.say("Delete", "Löschen")))
+                    @if is_allowed("reset") { (viewer.button(&address, "reset", "", viewer.say(msg::common_unlock))) }
+                    @if is_allowed("enable") { (viewer.button(&address, "enable", "", viewer.say(msg::common_enable))) }
+                    @if self.is_last || !self.may_enable { (ask("disable", "", viewer.say(msg::common_disable))) }
+                    @else if is_allowed("disable") { (viewer.button(&address, "disable", "", viewer.say(msg::common_disable))) }
+                    (ask("unassign", "", viewer.say(msg::common_unassign)))
+                    (ask("delete", "stop", viewer.say(msg::common_delete)))
                 }
             }
         };
@@ -153,29 +152,18 @@ impl TokenPage<'_> {
     pub(crate) fn confirmation_page(&self, viewer: Viewer<'_>, action_name: &str) -> PortalPage {
         let (language, name) = (viewer.language, self.card.name(viewer.language));
         let (title, verb) = match action_name {
-            "disable" => (
-                say!(language, "Disable “{name}”?", "„{name}“ deaktivieren?"),
-                viewer.say("Disable", "Deaktivieren"),
-            ),
-            "unassign" => (
-                say!(language, "Unassign “{name}”?", "Zuweisung von „{name}“ aufheben?"),
-                viewer.say("Unassign", "Zuweisung aufheben"),
-            ),
-            _ => (say!(language, "Delete “{name}”?", "„{name}“ löschen?"), viewer.say("Delete", "Löschen")),
+            "disable" => (say!(language, portal_disable_name, name), viewer.say(msg::common_disable)),
+            "unassign" => (say!(language, portal_unassign_name, name), viewer.say(msg::common_unassign)),
+            _ => (say!(language, portal_delete_name, name), viewer.say(msg::common_delete)),
         };
         let lead = match self.is_last {
-            true => viewer.say(
-                "This is your only sign-in method. Without it, you will not be able to sign in.",
-                "Das ist Ihre einzige Anmeldemethode. Ohne sie können Sie sich nicht mehr anmelden.",
-            ),
-            false => {
-                viewer.say("You cannot undo this yourself.", "Das können Sie nicht selbst rückgängig machen.")
-            }
+            true => viewer.say(msg::portal_only_sign_in_method),
+            false => viewer.say(msg::portal_cannot_undo_yourself),
         };
         let body = html! {
             div.block.buttons {
-                @if self.is_last && self.may_add_token { a.button.main href="/selfservice/new" { (viewer.say("Add another first", "Erst eine weitere hinzufügen")) } }
-                a.button href=(self.card.url()) { (viewer.say("Cancel", "Abbrechen")) }
+                @if self.is_last && self.may_add_token { a.button.main href="/selfservice/new" { (viewer.say(msg::portal_add_another_first)) } }
+                a.button href=(self.card.url()) { (viewer.say(msg::common_cancel)) }
                 (viewer.button(&self.card.url(), action_name, "stop", verb))
             }
         };

@@ -4,6 +4,7 @@ use maud::{Html, html};
 use tessera_api_http::reply::svg_uri;
 use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_core::record::TokenType;
+use tessera_texts::msg;
 
 use crate::components::form::url_encode;
 use crate::components::{Icon, field, hidden_input};
@@ -49,17 +50,12 @@ pub(super) fn lost_phone_page(
     let content = html! {
         (error_note(viewer, error))
         ul.card { @for method in methods { (method.list_item(viewer, &checkbox(viewer, method, error.is_none() && may_be_on_phone(method)))) } }
-        div.buttons { button.button.main { (viewer.say("Disable the selected methods", "Auswahl deaktivieren")) } }
+        div.buttons { button.button.main { (viewer.say(msg::portal_disable_selected_methods)) } }
     };
-    let lead = viewer.say(
-        "Clear any method that is on a device you still have. The selected ones will stop working, and you will be \
-         signed out on all other devices.",
-        "Wählen Sie die Methoden ab, die auf einem Gerät liegen, das Sie noch haben. Die ausgewählten funktionieren \
-         danach nicht mehr, und Sie werden auf allen anderen Geräten abgemeldet.",
-    );
+    let lead = viewer.say(msg::portal_clear_any_method_on);
     PortalPage::new(
         Layout::Task,
-        viewer.say("What was on the lost phone?", "Was war auf dem verlorenen Handy?"),
+        viewer.say(msg::portal_what_on_lost_phone),
         lead,
         viewer.form("/selfservice/lost", "block", "block question", &content),
     )
@@ -77,61 +73,52 @@ pub(super) struct Blocked<'a> {
 
 impl Blocked<'_> {
     pub(super) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
-        let label = viewer.say("Set up a replacement", "Ersatz einrichten");
+        let label = viewer.say(msg::portal_set_up_replacement);
         let body = html! {
             div.block { (method_list(viewer, self.lost)) }
             @if !self.replaceable.is_empty() {
                 (replace_button(viewer, self.replaceable, "begin", &html! { button.button.main { (label) } }))
                 p.soft.small.hint {
-                    (viewer.say("Deleted once the replacement works: ", "Wird gelöscht, sobald der Ersatz funktioniert: "))
+                    (viewer.say(msg::portal_deleted_once_replacement_works))
                     (self.replaceable.iter().map(|method| method.name(viewer.language)).collect::<Vec<_>>().join(", "))
                 }
             } @else if self.may_add {
                 p.after { a.button.main href="/selfservice/new" { (label) } }
             } @else {
-                p.after { a.button.main.wide href="/selfservice/help" { (viewer.say("Ask the help desk for a replacement", "Helpdesk um Ersatz bitten")) } }
+                p.after { a.button.main.wide href="/selfservice/help" { (viewer.say(msg::portal_ask_help_desk_for)) } }
             }
             @if !self.remaining.is_empty() {
                 section.block {
-                    h2 { (viewer.say("Still enabled", "Weiterhin aktiv")) }
+                    h2 { (viewer.say(msg::portal_still_enabled)) }
                     (method_list(viewer, self.remaining))
-                    p.after { a href="/selfservice/lost" { (viewer.say("One of these was on the phone too", "Eine davon war auch auf dem Handy")) } }
+                    p.after { a href="/selfservice/lost" { (viewer.say(msg::portal_one_these_on_phone)) } }
                 }
             }
         };
-        let lead = viewer
-            .say("No one can sign in with these methods.", "Mit diesen Methoden kann sich niemand anmelden.");
-        PortalPage::new(Layout::Task, viewer.say("Disabled as lost", "Als verloren deaktiviert"), lead, body)
+        let lead = viewer.say(msg::portal_no_one_can_sign);
+        PortalPage::new(Layout::Task, viewer.say(msg::portal_disabled_as_lost), lead, body)
     }
 }
 
 /// Asks for a passkey to be made on the new phone. `hand_over` leads there, and is `None` once it has been followed.
 pub(super) fn passkey_page(viewer: Viewer<'_>, old: &[&TokenCard], hand_over: Option<&str>) -> PortalPage {
-    let button = html! { button.button.wide.main[hand_over.is_none()] { (viewer.say("This is my new phone: create the passkey", "Dies ist mein neues Handy: Passkey anlegen")) } };
+    let button = html! { button.button.wide.main[hand_over.is_none()] { (viewer.say(msg::portal_my_new_phone_create)) } };
     let body = html! {
         @if let Some(address) = hand_over {
             div.card.form-card {
-                p { (viewer.say("Scan this with the new phone’s camera, or open the address there, and sign in.", "Scannen Sie das mit der Kamera des neuen Handys oder öffnen Sie dort die Adresse, und melden Sie sich an.")) }
-                img.qr src=(svg_uri(address)) alt=(viewer.say("QR code", "QR-Code"));
+                p { (viewer.say(msg::portal_scan_with_new_phones)) }
+                img.qr src=(svg_uri(address)) alt=(viewer.say(msg::common_qr_code));
                 p.code.small #hand-over { (address) }
             }
         }
         (replace_button(viewer, old.iter().copied(), "here", &button))
         section.block {
-            h2 { (viewer.say("Deleted once the new passkey works", "Wird gelöscht, sobald der neue Passkey funktioniert")) }
+            h2 { (viewer.say(msg::portal_deleted_once_new_passkey)) }
             (method_list(viewer, old.iter().copied()))
         }
     };
-    let lead = viewer.say(
-        "A passkey stays on the device that creates it, so create it on the new phone.",
-        "Ein Passkey bleibt auf dem Gerät, das ihn anlegt. Legen Sie ihn deshalb auf dem neuen Handy an.",
-    );
-    PortalPage::new(
-        Layout::Task,
-        viewer.say("Continue on your new phone", "Fahren Sie auf dem neuen Handy fort"),
-        lead,
-        body,
-    )
+    let lead = viewer.say(msg::portal_passkey_stays_on_device);
+    PortalPage::new(Layout::Task, viewer.say(msg::portal_continue_on_new_phone), lead, body)
 }
 
 pub(super) fn checkbox_name(method: &TokenCard) -> String {
@@ -154,20 +141,14 @@ pub(super) fn new_phone_page(
         (error_note(viewer, error))
         ul.card { @for method in methods { (method.list_item(viewer, &checkbox(viewer, method, error.is_none() && is_checked(method)))) } }
         @if apps < methods.len() {
-            p.soft.small { (viewer.say(
-                "Select a passkey unless it is on another device. You can add a new one afterwards.",
-                "Wählen Sie einen Passkey aus, sofern er nicht auf einem anderen Gerät liegt. Danach können Sie einen neuen anlegen.",
-            )) }
+            p.soft.small { (viewer.say(msg::portal_select_passkey_unless_on)) }
         }
-        div.buttons { button.button.main { (viewer.say("Set up the new phone", "Neues Handy einrichten")) } }
+        div.buttons { button.button.main { (viewer.say(msg::portal_set_up_new_phone_label)) } }
     };
-    let lead = viewer.say(
-        "What you select keeps working until the new phone is set up, and is then deleted.",
-        "Was Sie auswählen, funktioniert, bis das neue Handy eingerichtet ist, und wird dann gelöscht.",
-    );
+    let lead = viewer.say(msg::portal_what_select_keeps_working);
     PortalPage::new(
         Layout::Task,
-        viewer.say("What was on your old phone?", "Was war auf Ihrem alten Handy?"),
+        viewer.say(msg::portal_what_on_old_phone),
         lead,
         viewer.form("/selfservice/moved", "begin", "block question", &content),
     )
@@ -182,23 +163,19 @@ pub(crate) fn resync(
 ) -> PortalPage {
     let content = html! {
         (error_note(viewer, problem))
-        (field("otp", viewer.say("Current code", "Aktueller Code"), "", None,
+        (field("otp", viewer.say(msg::portal_current_code), "", None,
             &html! { input.input.digits #otp name="otp" inputmode="numeric" autocomplete="off" required autofocus; }))
-        (field("second", viewer.say("Next code", "Nächster Code"),
-            viewer.say("Wait for the code to change, or press the button on your token again.", "Warten Sie auf den nächsten Code oder drücken Sie erneut die Taste am Token."), None,
+        (field("second", viewer.say(msg::common_next_code),
+            viewer.say(msg::portal_wait_for_code_change), None,
             &html! { input.input.digits #second name="second" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits) aria-describedby="second-help" required; }))
-        button.button.main.wide { (viewer.say("Resync", "Synchronisieren")) }
+        button.button.main.wide { (viewer.say(msg::common_resync_label)) }
     };
     let unusable: Vec<&TokenCard> = methods.iter().filter(|method| method.state != State::Ready).collect();
     let body = html! {
         @if !unusable.is_empty() { ul.card.block { @for method in unusable { (method.list_item(viewer, &html! {})) } } }
         (viewer.form("/selfservice/refused", "resync", "card form-card", &content))
-        p.else { a href="/selfservice/help" { (viewer.say("I still need help", "Ich brauche weitere Hilfe")) } }
+        p.else { a href="/selfservice/help" { (viewer.say(msg::portal_i_still_need_help)) } }
     };
-    let lead = viewer.say(
-        "Your app or token may be out of sync. Enter two consecutive codes to fix this.",
-        "Ihre App oder Ihr Token ist möglicherweise nicht synchron. Geben Sie zwei aufeinanderfolgende \
-         Codes ein.",
-    );
-    PortalPage::narrow(viewer.say("Resync your codes", "Codes synchronisieren"), lead, body)
+    let lead = viewer.say(msg::portal_app_or_token_may);
+    PortalPage::narrow(viewer.say(msg::portal_resync_codes), lead, body)
 }

@@ -1,5 +1,7 @@
 //! Checks which administrators are exempt from needing a token, that Owners have a spare one, and that role holders exist.
 
+use tessera_texts::text;
+
 use super::finding::{AffectedObject, Finding, without_duplicates};
 use crate::context::Context;
 use crate::decide::admins::roles::holder_status::{HolderStatus, holder_statuses};
@@ -10,7 +12,6 @@ use crate::decision::Stop;
 use crate::policy::Subject;
 use crate::policy::role::Holder;
 use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::text::localized::text;
 use crate::text::shell::shell_quote;
 
 pub(super) fn check_role_holders(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
@@ -36,27 +37,16 @@ pub(super) fn holder_gone(holder: &Holder) -> Finding {
         Holder::ApiKey(_) => format!("--key-name={name}"),
     };
     let label = format!("{} ({})", holder.name(), holder.resolver());
-    let message = text!(
-        "The role of {label} has no effect, because the account that it was assigned to is gone.",
-        "Die Rolle von {label} ist wirkungslos, weil das Konto, an das sie vergeben wurde, nicht mehr existiert."
-    );
-    let fix = text!(
-        "Remove the role. If the holder has a new account or login, assign the role again.",
-        "Entziehen Sie die Rolle. Bei einem neuen Konto oder Benutzernamen vergeben Sie sie erneut."
-    );
+    let message = text!(doctor_role_label_no_effect, label);
+    let fix = text!(doctor_remove_role_if_holder);
     Finding::warning("role_holder_gone", message, fix)
         .about(AffectedObject::Administrator, &[holder.name()])
         .with_command(format!("tessera admin role remove {arguments}"))
 }
 
 pub(super) fn holders_unknown(resolver: &str) -> Finding {
-    let message = text!(
-        "It is unknown whether the role holders in resolver {resolver} still exist: the resolver is unavailable, or \
-         their roles are not bound to user IDs yet.",
-        "Ob die Benutzer mit Rollen im Resolver {resolver} noch existieren, ist unbekannt: Der Resolver ist nicht \
-         erreichbar, oder die Rollen sind noch nicht an Benutzer-IDs gebunden."
-    );
-    let fix = text!("Test the resolver.", "Testen Sie den Resolver.");
+    let message = text!(doctor_unknown_whether_role_holders, resolver);
+    let fix = text!(doctor_test_resolver);
     Finding::warning("role_holders_unknown", message, fix).about(AffectedObject::Resolver, &[resolver])
 }
 
@@ -75,15 +65,8 @@ pub(super) fn check_exemptions(cx: &mut Context<'_>) -> Vec<Finding> {
 }
 
 pub(super) fn password_only(login: &str, policy: &str) -> Finding {
-    let message = text!(
-        "Policy {policy} lets administrator {login} sign in with the password alone.",
-        "Mit der Richtlinie {policy} meldet sich der Administrator {login} allein mit dem Passwort an."
-    );
-    let fix = text!(
-        "Enroll a token for a person, and give a script an API key. Give a plugin's account only the role that it needs.",
-        "Richten Sie für eine Person ein Token ein, und geben Sie einem Skript einen API-Schlüssel. Geben Sie dem Konto \
-         eines Plugins nur die nötige Rolle."
-    );
+    let message = text!(doctor_policy_policy_lets_administrator, policy, login);
+    let fix = text!(doctor_enroll_token_for_person);
     Finding::warning("admin_password_only", message, fix)
         .about(AffectedObject::Policy, &[policy])
         .with_command(format!("tessera token invite {} --realm {ADMIN_REALM} --print", shell_quote(login)))
@@ -98,14 +81,8 @@ pub(super) fn check_spare_token(cx: &mut Context<'_>) -> Option<Finding> {
 }
 
 pub(super) fn no_spare_token(login: &str) -> Finding {
-    let message = text!(
-        "If {login} loses their only token, no local Owner can sign in until you run `tessera admin recover` on a node.",
-        "Geht das einzige Token von {login} verloren, hilft nur noch `tessera admin recover` auf einem Knoten."
-    );
-    let fix = text!(
-        "Enroll a spare token on another device, or add a second Owner.",
-        "Richten Sie ein Ersatz-Token auf einem anderen Gerät ein, oder legen Sie ein zweites Konto mit dieser Rolle an."
-    );
+    let message = text!(doctor_if_login_loses_their, login);
+    let fix = text!(doctor_enroll_spare_token_on);
     let owner = shell_quote(login);
     Finding::warning("no_spare_owner_token", message, fix)
         .about(AffectedObject::Administrator, &[login])

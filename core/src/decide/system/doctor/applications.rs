@@ -1,5 +1,7 @@
 //! Checks applications and RADIUS clients.
 
+use tessera_texts::text;
+
 use super::finding::{AffectedObject, Finding};
 use super::resolvers::unchecked;
 use crate::configuration::Configuration;
@@ -14,7 +16,6 @@ use crate::policy::catalogue::authentication::PUSH_CONFIRMATION;
 use crate::policy::catalogue::enrollment::{AUTOENROLLMENT, PUSH_APP};
 use crate::record::Channel;
 use crate::resolver::roster::Freshness;
-use crate::text::localized::text;
 use crate::text::shell::shell_quote;
 use crate::time::UnixMillis;
 
@@ -56,60 +57,35 @@ pub(super) fn check(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
 }
 
 pub(super) fn no_connection(application: &str) -> Finding {
-    let message = text!(
-        "No one can log in at application {application}, because it has no key or RADIUS client.",
-        "An der Anwendung {application} kann sich niemand anmelden, weil sie weder Schlüssel noch RADIUS-Client hat."
-    );
-    let fix = text!(
-        "Give it a key or a RADIUS client, or disable it.",
-        "Geben Sie ihr einen Schlüssel oder einen RADIUS-Client, oder deaktivieren Sie sie."
-    );
+    let message = text!(doctor_no_one_can_log, application);
+    let fix = text!(doctor_give_key_or_radius);
     Finding::warning("application_without_connection", message, fix)
         .about(AffectedObject::Application, &[application])
 }
 
 pub(super) fn issuer_problem(application: &str, problem: &IssuerProblem) -> Finding {
     let (code, message, fix) = problem.describe();
-    let message =
-        text!("Application {application}: {message}", "Anwendung {application}: {message}", message);
+    let message = text!(doctor_application_application_message, application, message);
     Finding::warning(code, message, fix).about(AffectedObject::Application, &[application])
 }
 
 pub(super) fn grace_period(application: &str, until: UnixMillis) -> Finding {
     let day = UnixMillis(until.0.saturating_sub(1)).format("%F");
-    let message = text!(
-        "Through {day}, application {application} admits users who have never enrolled without a second factor.",
-        "Bis einschließlich {day} lässt die Anwendung {application} Benutzer, die noch nie einen zweiten Faktor hatten, ohne ihn zu."
-    );
-    let fix = text!(
-        "Invite the remaining users, then end the grace period.",
-        "Laden Sie die übrigen Benutzer ein, und beenden Sie dann die Übergangsfrist."
-    );
+    let message = text!(doctor_through_day_application_application, day, application);
+    let fix = text!(doctor_invite_remaining_users_then);
     Finding::warning("application_grace_period", message, fix)
         .about(AffectedObject::Application, &[application])
 }
 
 pub(super) fn renamed_group(application: &str, old: &str, new: &str) -> Finding {
-    let message = text!(
-        "The group {old} is now called {new}, but application {application} still reserves the old name in its groups claim.",
-        "Die Gruppe {old} heißt jetzt {new}, die Anwendung {application} reserviert im Claim groups aber noch den alten Namen."
-    );
-    let fix = text!(
-        "Select the group again by its new name, and check which name the client expects.",
-        "Wählen Sie die Gruppe unter dem neuen Namen erneut aus, und prüfen Sie, welchen Namen der Client erwartet."
-    );
+    let message = text!(doctor_group_old_now_called, old, new, application);
+    let fix = text!(doctor_select_group_again_by);
     Finding::warning("oidc_group_renamed", message, fix).about(AffectedObject::Application, &[application])
 }
 
 pub(super) fn empty_group(application: &str, group: &str) -> Finding {
-    let message = text!(
-        "Application {application} uses the group {group}, which is empty, deleted or unreadable.",
-        "Die Anwendung {application} verwendet die Gruppe {group}, die leer, gelöscht oder nicht lesbar ist."
-    );
-    let fix = text!(
-        "Add members or choose another group. If the group was recreated, select it by the ID from `tessera user groups`.",
-        "Fügen Sie Mitglieder hinzu oder wählen Sie eine andere Gruppe. Eine neu angelegte Gruppe wählen Sie mit der ID aus `tessera user groups`."
-    );
+    let message = text!(doctor_application_application_uses_group, application, group);
+    let fix = text!(doctor_add_members_or_choose);
     Finding::warning("application_group_empty", message, fix)
         .about(AffectedObject::Application, &[application])
 }
@@ -137,14 +113,8 @@ fn lacks_one_tap_push(configuration: &Configuration, Application { record, .. }:
 }
 
 pub(super) fn no_one_tap_push(application: &str) -> Finding {
-    let message = text!(
-        "Application {application} rejects users of the privacyIDEA Authenticator if its gateway sends no password.",
-        "Die Anwendung {application} weist Benutzer des privacyIDEA Authenticators ab, wenn ihr Gateway kein Passwort sendet."
-    );
-    let fix = text!(
-        "For Remote Desktop Gateway, set `push_confirmation=plain` in a policy for its address.",
-        "Setzen Sie für Remote Desktop Gateway `push_confirmation=plain` in einer Richtlinie für dessen Adresse."
-    );
+    let message = text!(doctor_application_application_rejects_users, application);
+    let fix = text!(doctor_for_remote_desktop_gateway);
     Finding::warning("application_push_confirmation", message, fix)
         .about(AffectedObject::Application, &[application])
 }
@@ -162,14 +132,8 @@ fn check_autoenrollment(configuration: &Configuration, application: &Application
 }
 
 pub(super) fn autoenrollment(application: &str, policy: &str) -> Finding {
-    let message = text!(
-        "Under LinOTP's rules, policy {policy} lets a password alone enroll a token that application {application} accepts.",
-        "Nach den Regeln von LinOTP genügt wegen der Richtlinie {policy} ein Passwort, um ein Token einzurichten, das die Anwendung {application} akzeptiert."
-    );
-    let fix = text!(
-        "Invite users instead of enrolling them at login, or remove the applications of type linotp.",
-        "Laden Sie Benutzer ein, statt Token bei der Anmeldung einzurichten, oder löschen Sie die Anwendungen vom Typ linotp."
-    );
+    let message = text!(doctor_under_linotps_rules_policy, policy, application);
+    let fix = text!(doctor_invite_users_instead_enrolling);
     Finding::warning("application_autoenrollment", message, fix)
         .about(AffectedObject::Application, &[application])
 }
@@ -186,14 +150,8 @@ pub(super) fn self_enrolled_passkeys(configuration: &Configuration) -> impl Iter
 }
 
 pub(super) fn phishable_first_passkey(application: &str) -> Finding {
-    let message = text!(
-        "Application {application} accepts only passkeys, but users can add their first one with a method that can be phished.",
-        "Die Anwendung {application} akzeptiert nur Passkeys, aber Benutzer können ihren ersten mit einer Methode hinzufügen, die nicht vor Phishing schützt."
-    );
-    let fix = text!(
-        "After the rollout, remove enrollFIDO2 from the selfservice policies, and invite new users.",
-        "Entfernen Sie nach dem Rollout enrollFIDO2 aus den selfservice-Richtlinien und laden Sie neue Benutzer ein."
-    );
+    let message = text!(doctor_application_application_accepts_only, application);
+    let fix = text!(doctor_after_rollout_remove_enrollfido2);
     Finding::warning("passkeys_self_enrolled", message, fix)
         .about(AffectedObject::Application, &[application])
 }
@@ -207,16 +165,8 @@ pub(super) fn unsigned_radius_clients(configuration: &Configuration) -> impl Ite
 }
 
 pub(super) fn unsigned_radius(client: &str) -> Finding {
-    let message = text!(
-        "RADIUS client {client} may send requests without a Message-Authenticator, so an attacker on the network can \
-         forge an Access-Accept (Blast-RADIUS).",
-        "Der RADIUS-Client {client} darf Anfragen ohne Message-Authenticator senden; ein Angreifer im Netz kann daher \
-         ein Access-Accept fälschen (Blast-RADIUS)."
-    );
-    let fix = text!(
-        "Enable the Message-Authenticator on the device, then require it.",
-        "Aktivieren Sie den Message-Authenticator am Gerät und erzwingen Sie ihn anschließend."
-    );
+    let message = text!(doctor_radius_client_client_may, client);
+    let fix = text!(doctor_enable_message_authenticator_on);
     Finding::serious("radius_unsigned", message, fix)
         .about(AffectedObject::RadiusClient, &[client])
         .with_command(format!("tessera radius client set {} --allow-unsigned=false", shell_quote(client)))

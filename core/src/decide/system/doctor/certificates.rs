@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use tessera_texts::text;
+
 use super::finding::{AffectedObject, Finding};
-use crate::text::localized::{node_list, text};
+use crate::text::localized::node_list;
 use crate::time::UnixMillis;
 
 /// Certificates that expire within this many days are reported.
@@ -50,43 +52,24 @@ pub(super) fn check(nodes: impl Iterator<Item = (u64, CertificateExpiry)>, now: 
 
 fn expiring(certificate: Certificate, nodes: &[u64], expires_at: UnixMillis, days_left: i64) -> Finding {
     let (code, kind, fix) = match certificate {
-        Certificate::Ca => (
-            "ca_certificate_expiry",
-            text!("CA certificate", "CA-Zertifikat"),
-            text!(
-                "Issue a new CA with `tessera cert ca`, and restart all nodes with it. After a manual setup, they also \
-                 need new node certificates.",
-                "Erzeugen Sie mit `tessera cert ca` eine neue CA, und starten Sie alle Knoten damit neu. Nach einer \
-                 manuellen Einrichtung brauchen sie auch neue Knotenzertifikate."
-            ),
-        ),
+        Certificate::Ca => {
+            ("ca_certificate_expiry", text!(common_ca_certificate), text!(doctor_issue_new_ca_with))
+        }
         Certificate::Node => (
             "node_certificate_expiry",
-            text!("node certificate", "Knotenzertifikat"),
-            text!(
-                "After `tessera setup`, the node renews it and logs any failure. Otherwise issue a new certificate with \
-                 `tessera cert node`, then restart the node with it.",
-                "Nach `tessera setup` erneuert der Knoten es selbst und protokolliert Fehler. Andernfalls erzeugen Sie mit \
-                 `tessera cert node` ein neues Zertifikat und starten den Knoten damit neu."
-            ),
+            text!(doctor_node_certificate),
+            text!(doctor_after_tessera_setup_node),
         ),
-        Certificate::Https => (
-            "https_certificate_expiry",
-            text!("HTTPS certificate", "HTTPS-Zertifikat"),
-            text!(
-                "Replace the files in http.certificate_file and http.private_key_file; the node loads them without a restart.",
-                "Ersetzen Sie die Dateien in http.certificate_file und http.private_key_file; der Knoten lädt sie ohne \
-                 Neustart."
-            ),
-        ),
+        Certificate::Https => {
+            ("https_certificate_expiry", text!(doctor_https_certificate), text!(doctor_replace_files_in_http))
+        }
     };
     let (listed, date) = (node_list(nodes), expires_at.format("%F"));
     let tense = match days_left < 0 {
-        true => text!("expired on {date}", "ist am {date} abgelaufen"),
-        false => text!("expires on {date}", "läuft am {date} ab"),
+        true => text!(doctor_expired_on_date, date),
+        false => text!(doctor_expires_on_date, date),
     };
-    let message =
-        text!("The {kind} of {listed} {tense}.", "Das {kind} von {listed} {tense}.", kind, listed, tense);
+    let message = text!(doctor_kind_listed_tense, kind, listed, tense);
     Finding::warning(code, message, fix)
         .about(AffectedObject::Node, nodes)
         .serious_if(days_left < EXPIRY_SERIOUS_DAYS)

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use tessera_texts::{Text, text};
+
 use super::audit_log;
 use super::certificates::{self, CertificateExpiry};
 use super::finding::{AffectedObject, Finding};
 use crate::audit::AuditProblem;
-use crate::text::localized::{Text, node_list, text};
+use crate::text::localized::node_list;
 use crate::text::url::Url;
 use crate::time::UnixMillis;
 
@@ -99,17 +101,8 @@ fn check_transport(nodes: &[NodeFacts]) -> Option<Finding> {
 
 pub(super) fn plain_http(nodes: &[u64]) -> Finding {
     let node_names = node_list(nodes);
-    let message = text!(
-        "Clients reach {node_names} over plain HTTP, which exposes passwords, OTPs and sessions.",
-        "Clients erreichen {node_names} über unverschlüsseltes HTTP; Passwörter, OTPs und Sitzungen sind mitlesbar.",
-        node_names
-    );
-    let fix = text!(
-        "Set http.certificate_file and http.private_key_file, or put a TLS proxy in front; then restart each node with an \
-         https:// address in http.url.",
-        "Setzen Sie http.certificate_file und http.private_key_file, oder schalten Sie einen TLS-Proxy davor; starten Sie \
-         dann jeden Knoten mit einer https://-Adresse in http.url neu."
-    );
+    let message = text!(doctor_clients_reach_node_names, node_names);
+    let fix = text!(doctor_set_http_certificate_file);
     Finding::warning("plain_http", message, fix).about(AffectedObject::Node, nodes)
 }
 
@@ -126,29 +119,15 @@ fn differing<'a>(
 
 pub(super) fn issuers_differ(nodes: &[u64], other: u64) -> Finding {
     let node_names = node_list(nodes);
-    let message = text!(
-        "The HTTPS certificate on {node_names} has another issuer than that on node {other}, so clients may be unable to fail over.",
-        "Das HTTPS-Zertifikat auf {node_names} hat einen anderen Aussteller als das auf Knoten {other}. Clients können daher womöglich nicht ausweichen.",
-        node_names
-    );
-    let fix = text!(
-        "Install a certificate from the same CA on every node, in `http.certificate_file` and `http.private_key_file`.",
-        "Installieren Sie auf jedem Knoten ein Zertifikat derselben CA, in `http.certificate_file` und `http.private_key_file`."
-    );
+    let message = text!(doctor_https_certificate_on_node, node_names, other);
+    let fix = text!(doctor_install_certificate_from_same);
     Finding::warning("https_issuers_differ", message, fix).about(AffectedObject::Node, nodes)
 }
 
 pub(super) fn settings_differ(nodes: &[u64], key: &str, other: u64) -> Finding {
     let node_names = node_list(nodes);
-    let message = text!(
-        "`{key}` on {node_names} differs from that on node {other}, so a request's result depends on the node that gets it.",
-        "`{key}` auf {node_names} weicht von Knoten {other} ab. Das Ergebnis einer Anfrage hängt daher vom Knoten ab.",
-        node_names
-    );
-    let fix = text!(
-        "Set the same value in `node.toml` on every node, and restart the nodes that you changed.",
-        "Setzen Sie in `node.toml` auf jedem Knoten denselben Wert und starten Sie die geänderten Knoten neu."
-    );
+    let message = text!(doctor_key_on_node_names, key, node_names, other);
+    let fix = text!(doctor_set_same_value_in);
     Finding::warning("node_settings_differ", message, fix).about(AffectedObject::Node, nodes)
 }
 
@@ -167,65 +146,34 @@ fn key_file_findings(nodes: &[NodeFacts]) -> impl Iterator<Item = Finding> {
 
 pub(super) fn key_file_unreadable(nodes: &[u64]) -> Finding {
     let node_names = node_list(nodes);
-    let message = text!(
-        "The cluster key file cannot be loaded on {node_names}. Logins still work, but a restart would fail.",
-        "Die Schlüsseldatei lässt sich auf {node_names} nicht laden. Anmeldungen funktionieren weiter, aber ein \
-         Neustart würde fehlschlagen.",
-        node_names
-    );
-    let fix = text!(
-        "The node's log gives the cause. Restore the file, or the node's access to the HSM or KMS.",
-        "Das Log des Knotens nennt die Ursache. Stellen Sie die Datei oder den Zugriff auf das HSM oder KMS wieder her."
-    );
+    let message = text!(doctor_cluster_key_file_cannot, node_names);
+    let fix = text!(doctor_nodes_log_gives_cause);
     Finding::serious("key_file_unreadable", message, fix).about(AffectedObject::Node, nodes)
 }
 
 pub(super) fn key_file_not_wrapped(nodes: &[u64]) -> Finding {
     let node_names = node_list(nodes);
-    let message = text!(
-        "The cluster key is stored unencrypted on {node_names}, although the cluster uses an HSM or KMS.",
-        "Der Clusterschlüssel liegt auf {node_names} unverschlüsselt, obwohl der Cluster ein HSM oder KMS verwendet.",
-        node_names
-    );
-    let fix = text!(
-        "On each of these nodes, configure [key_wrap] and run `tessera key wrap`. Then rotate the key.",
-        "Konfigurieren Sie auf jedem dieser Knoten [key_wrap] und führen Sie `tessera key wrap` aus. Wechseln Sie \
-         danach den Schlüssel."
-    );
+    let message = text!(doctor_cluster_key_stored_unencrypted, node_names);
+    let fix = text!(doctor_on_each_these_nodes);
     Finding::warning("key_file_not_wrapped", message, fix).about(AffectedObject::Node, nodes)
 }
 
 pub(super) fn no_recent_backup(last: Option<UnixMillis>) -> Finding {
     let message = match last.map(|at| at.format("%F")) {
-        Some(date) => text!(
-            "The last verified backup was taken on {date}, more than {BACKUP_AGE_HOURS_MAX} hours ago.",
-            "Die letzte geprüfte Sicherung ist vom {date} und damit älter als {BACKUP_AGE_HOURS_MAX} Stunden."
-        ),
-        None => text!("The cluster has no verified backup.", "Der Cluster hat keine geprüfte Sicherung."),
+        Some(date) => {
+            text!(doctor_last_verified_backup_taken, date, backup_age_hours_max = BACKUP_AGE_HOURS_MAX)
+        }
+        None => text!(doctor_cluster_no_verified_backup),
     };
-    let fix = text!(
-        "Run `sudo tessera backup enable`, or check `journalctl -u tessera-backup` if you already have. Without the \
-         Debian or RPM package, generate a key with `tessera backup new-key backup.key` and take a backup every day.",
-        "Führen Sie `sudo tessera backup enable` aus oder prüfen Sie, falls schon geschehen, `journalctl -u tessera-backup`. \
-         Ohne das Debian- oder RPM-Paket erzeugen Sie mit `tessera backup new-key backup.key` einen Schlüssel und sichern täglich."
-    );
+    let fix = text!(doctor_run_sudo_tessera_backup);
     Finding::warning("no_recent_backup", message, fix)
         .with_command("tessera backup create . --keep 14 --backup-key backup.key")
 }
 
 pub(super) fn backup_nodes_lost(nodes: &[u64]) -> Finding {
     let node_names = node_list(nodes);
-    let message = text!(
-        "Scheduled backups may have stopped, because they depend on an unreachable or removed node: {node_names}.",
-        "Die geplanten Sicherungen laufen womöglich nicht mehr, weil sie von einem unerreichbaren oder entfernten \
-         Knoten abhängen: {node_names}.",
-        node_names
-    );
-    let fix = text!(
-        "On a running node, run `sudo tessera backup enable --backup-key FILE` with your copy of the backup key.",
-        "Führen Sie auf einem laufenden Knoten `sudo tessera backup enable --backup-key DATEI` mit Ihrer Kopie des \
-         Sicherungsschlüssels aus."
-    );
+    let message = text!(doctor_scheduled_backups_may_stopped, node_names);
+    let fix = text!(doctor_on_running_node_run);
     Finding::warning("backup_node_lost", message, fix).about(AffectedObject::Node, nodes)
 }
 
@@ -233,53 +181,25 @@ pub(super) fn no_spare_voter(voters: usize, unreachable: &[u64]) -> Finding {
     let warning = |message, fix| Finding::warning("no_spare_voter", message, fix);
     if !unreachable.is_empty() {
         let (reachable, listed) = (voters.saturating_sub(unreachable.len()), node_list(unreachable));
-        let message = text!(
-            "{reachable} of {voters} voters are reachable, so the cluster cannot tolerate another failure. Unreachable: {listed}.",
-            "{reachable} von {voters} stimmberechtigten Knoten sind erreichbar, es darf also kein weiterer ausfallen. \
-             Nicht erreichbar: {listed}.",
-            listed
-        );
+        let message = text!(doctor_reachable_voters_voters_reachable, reachable, voters, listed);
         return warning(message, restart_advice()).about(AffectedObject::Node, unreachable);
     }
     if voters >= 3 {
-        let message = text!(
-            "Not all of the {voters} voters are healthy, so the cluster cannot tolerate another failure.",
-            "Nicht alle {voters} stimmberechtigten Knoten sind intakt, es darf also kein weiterer ausfallen."
-        );
-        let fix = text!(
-            "Repair the nodes that `tessera cluster status` warns about.",
-            "Reparieren Sie die Knoten, vor denen `tessera cluster status` warnt."
-        );
+        let message = text!(doctor_not_all_voters_voters, voters);
+        let fix = text!(doctor_repair_nodes_tessera_cluster);
         return warning(message, fix);
     }
-    let message = text!(
-        "The cluster has no redundancy (voters: {voters}). If a voter fails, quorum is lost and all logins stop.",
-        "Der Cluster hat keine Redundanz (stimmberechtigte Knoten: {voters}). Bei einem Ausfall geht das \
-         Quorum verloren und Anmeldungen sind nicht mehr möglich."
-    );
-    let fix = text!(
-        "Add nodes until there are three. `tessera setup token` prints a join command; on Kubernetes, raise `replicas`.",
-        "Fügen Sie Knoten hinzu, bis es drei sind. `tessera setup token` gibt den Befehl dafür aus; unter Kubernetes \
-         erhöhen Sie `replicas`."
-    );
+    let message = text!(doctor_cluster_no_redundancy_voters, voters);
+    let fix = text!(doctor_add_nodes_until_there);
     warning(message, fix)
 }
 
 pub(super) fn nodes_unreachable(nodes: &[u64]) -> Finding {
     let node_names = node_list(nodes);
-    let message = text!(
-        "Failed to reach {node_names}; those certificates were not checked.",
-        "Keine Antwort von {node_names}; die Zertifikate wurden dort nicht geprüft.",
-        node_names
-    );
+    let message = text!(doctor_failed_reach_node_names, node_names);
     Finding::warning("node_unreachable", message, restart_advice()).about(AffectedObject::Node, nodes)
 }
 
 fn restart_advice() -> Text {
-    text!(
-        "Restart each unreachable node. If it is gone for good, replace it with `tessera setup token --replace ID`, or \
-         after a manual setup with `tessera cluster replace ID`.",
-        "Starten Sie die nicht erreichbaren Knoten neu. Ersetzen Sie verlorene Knoten mit `tessera setup token --replace \
-         ID`, nach einer manuellen Einrichtung mit `tessera cluster replace ID`."
-    )
+    text!(doctor_restart_each_unreachable_node)
 }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::finding::{AffectedObject, Finding, without_duplicates};
 use super::resolvers::unchecked;
 use crate::configuration::Configuration;
@@ -16,7 +18,6 @@ use crate::policy::{Policy, Scope};
 use crate::record::ResolverKind;
 use crate::resolver::resolver_name::{name_of, spec};
 use crate::resolver::roster::{Freshness, MEMBER_OF};
-use crate::text::localized::text;
 use crate::text::shell::shell_quote;
 use crate::user::{PolicyName, ResolverSpec};
 
@@ -77,14 +78,8 @@ fn shut_out(configuration: &Configuration) -> Vec<Finding> {
 }
 
 pub(super) fn realm_shut_out(realm: &str, new_policy: &PolicyName) -> Finding {
-    let message = text!(
-        "No user of realm {realm} can log in, because policies allow only certain logins and none covers it.",
-        "Kein Benutzer des Realms {realm} kann sich anmelden: Richtlinien erlauben nur bestimmte Anmeldungen, und keine gilt für ihn."
-    );
-    let fix = text!(
-        "Add a policy that allows this realm, or restrict logins with applications instead.",
-        "Lassen Sie diesen Realm mit einer Richtlinie zu, oder beschränken Sie Anmeldungen stattdessen mit Anwendungen."
-    );
+    let message = text!(doctor_no_user_realm_realm, realm);
+    let fix = text!(doctor_add_policy_allows_realm);
     let command = format!(
         "tessera policy set {new_policy} --scope authorization --action authorize --realm={}",
         shell_quote(realm)
@@ -120,14 +115,8 @@ fn unmatched(cx: &mut Context<'_>, policy: &Policy) -> Result<Vec<Finding>, Stop
 }
 
 pub(super) fn matches_nobody(policy: &PolicyName, condition: &str) -> Finding {
-    let message = text!(
-        "In policy {policy}, “{condition}” matches no user.",
-        "In der Richtlinie {policy} trifft „{condition}“ auf keinen Benutzer zu."
-    );
-    let fix = text!(
-        "Check the name and the group's members. To select a group, write `group:NAME`.",
-        "Prüfen Sie den Namen und die Mitglieder der Gruppe. Eine Gruppe wählen Sie mit `group:NAME`."
-    );
+    let message = text!(doctor_in_policy_policy_condition, policy, condition);
+    let fix = text!(doctor_check_name_and_groups);
     Finding::warning("policy_matches_nobody", message, fix).about(AffectedObject::Policy, &[policy])
 }
 

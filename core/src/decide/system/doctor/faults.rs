@@ -5,12 +5,12 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use tessera_texts::text;
 
 use super::finding::{AffectedObject, Finding};
 use crate::configuration::Configuration;
 use crate::decide::system::sinks::cursor;
 use crate::state::StateRead;
-use crate::text::localized::text;
 
 /// Fewer failures in a row may be a passing problem.
 const FAILURES_MIN: u32 = 3;
@@ -49,36 +49,20 @@ pub fn check_member_faults(faults: &[(u64, Fault)]) -> Vec<Finding> {
 }
 
 pub(super) fn cannot_restart(node: u64, cause: &str) -> Finding {
-    let message =
-        text!("Node {node} could not restart: {cause}.", "Knoten {node} könnte nicht neu starten: {cause}.");
-    let fix = text!(
-        "Repair the file before you restart any node. `tessera server --check-config` checks it, if run as the service's user.",
-        "Reparieren Sie die Datei, bevor Sie einen Knoten neu starten. `tessera server --check-config` prüft sie, als Dienstbenutzer ausgeführt."
-    );
+    let message = text!(doctor_node_node_could_not, node, cause);
+    let fix = text!(doctor_repair_file_before_restart);
     Finding::serious("node_cannot_restart", message, fix).about(AffectedObject::Node, &[node])
 }
 
 pub(super) fn https_files_unusable(node: u64, cause: &str) -> Finding {
-    let message = text!(
-        "Node {node} cannot use its HTTPS certificate files, so clients will not trust it after a restart: {cause}.",
-        "Knoten {node} kann seine HTTPS-Zertifikatsdateien nicht verwenden, daher vertrauen ihm Clients nach einem Neustart nicht: {cause}."
-    );
-    let fix = text!(
-        "Install a valid certificate and its key, with owner `tessera` and mode 0600. With certbot, use the manual's deploy hook.",
-        "Installieren Sie ein gültiges Zertifikat und seinen Schlüssel mit Besitzer `tessera` und Modus 0600. Nutzen Sie mit certbot den Deploy-Hook des Handbuchs."
-    );
+    let message = text!(doctor_node_node_cannot_use, node, cause);
+    let fix = text!(doctor_install_valid_certificate_and);
     Finding::serious("https_files_unusable", message, fix).about(AffectedObject::Node, &[node])
 }
 
 pub(super) fn cloned(node: u64, addresses: &str) -> Finding {
-    let message = text!(
-        "Two machines have answered as node {node} in the last minute: {addresses}.",
-        "In der letzten Minute haben zwei Maschinen als Knoten {node} geantwortet: {addresses}."
-    );
-    let fix = text!(
-        "Turn the copy off and wipe it. It can be either machine, because it takes over while the original is down. A new machine must join with its own ID.",
-        "Schalten Sie die Kopie ab und löschen Sie ihre Daten. Sie kann jede der beiden sein, denn sie übernimmt, wenn das Original ausfällt. Eine neue Maschine muss mit eigener ID beitreten."
-    );
+    let message = text!(doctor_two_machines_answered_as, node, addresses);
+    let fix = text!(doctor_turn_copy_off_and);
     Finding::serious("node_cloned", message, fix).about(AffectedObject::Node, &[node])
 }
 
@@ -101,38 +85,20 @@ pub fn check_connection_faults(faults: &[(u64, Fault)]) -> Vec<Finding> {
 }
 
 pub(super) fn provider_failing(name: &str) -> Finding {
-    let message = text!(
-        "The provider {name} keeps failing to send messages.",
-        "Der Anbieter {name} kann wiederholt keine Nachrichten senden."
-    );
-    let fix = text!(
-        "Test the provider to see the error. Then correct its settings, or its account and credit.",
-        "Testen Sie den Anbieter, um den Fehler zu sehen. Korrigieren Sie dann seine Einstellungen oder Konto und Guthaben."
-    );
+    let message = text!(doctor_provider_name_keeps_failing, name);
+    let fix = text!(doctor_test_provider_see_error);
     Finding::serious("provider_failing", message, fix).about(AffectedObject::Provider, &[name])
 }
 
 pub(super) fn radius_client_dropped(name: &str, cause: &str) -> Finding {
-    let message = text!(
-        "The requests of RADIUS client {name} get no reply: {cause}",
-        "Die Anfragen des RADIUS-Clients {name} bleiben unbeantwortet: {cause}"
-    );
-    let fix = text!(
-        "Give the device and Tessera the same shared secret and NAS-Identifier, and make the device send a Message-Authenticator.",
-        "Tragen Sie im Gerät und in Tessera dasselbe Secret und denselben NAS-Identifier ein, und lassen Sie das Gerät einen Message-Authenticator senden."
-    );
+    let message = text!(doctor_requests_radius_client_name, name, cause);
+    let fix = text!(doctor_give_device_and_tessera);
     Finding::serious("radius_client_dropped", message, fix).about(AffectedObject::RadiusClient, &[name])
 }
 
 pub(super) fn token_requests_failing(name: &str, cause: &str) -> Finding {
-    let message = text!(
-        "Users sign in to application {name}, but its token requests fail: {cause}.",
-        "Benutzer melden sich bei {name} an, aber die Token-Anfragen der Anwendung scheitern: {cause}."
-    );
-    let fix = text!(
-        "Correct the cause that `tessera doctor` names: an outdated client secret, a directory that is down, or unreadable groups, which `--claim-groups` avoids.",
-        "Beheben Sie die Ursache, die `tessera doctor` nennt: ein veraltetes Client-Secret, ein ausgefallenes Verzeichnis oder unlesbare Gruppen, die `--claim-groups` umgeht."
-    );
+    let message = text!(doctor_users_sign_in_application, name, cause);
+    let fix = text!(doctor_correct_cause_tessera_doctor);
     Finding::serious("oidc_token_requests_failing", message, fix).about(AffectedObject::Application, &[name])
 }
 
@@ -144,14 +110,8 @@ pub fn check_sinks(state: &dyn StateRead, configuration: &Configuration) -> Vec<
 }
 
 pub(super) fn sink_failing(name: &str) -> Finding {
-    let message = text!(
-        "The last delivery to event sink {name} failed.",
-        "Die letzte Zustellung an das Ereignisziel {name} ist fehlgeschlagen."
-    );
-    let fix = text!(
-        "Correct the error that the list of sinks shows. Events wait until retention removes them from the audit log.",
-        "Beheben Sie den Fehler aus der Liste der Ziele. Ereignisse warten, bis die Aufbewahrungsfrist sie aus dem Audit-Log entfernt."
-    );
+    let message = text!(doctor_last_delivery_event_sink, name);
+    let fix = text!(doctor_correct_error_list_sinks);
     Finding::warning("sink_failing", message, fix)
         .about(AffectedObject::Cluster, &[name])
         .with_command("tessera sink list")

@@ -1,6 +1,6 @@
 //! What a check reports.
 
-use crate::text::localized::Text;
+use tessera_texts::Text;
 
 /// The urgency of a finding. More urgent values sort first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use super::finding::{AffectedObject, Finding};
 use super::resolvers::unchecked;
 use crate::context::Context;
@@ -13,7 +15,6 @@ use crate::record::{IndexKey, Key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::resolver::roster::{Freshness, Roster};
 use crate::settings::organizations::{Organizations, organization_key};
-use crate::text::localized::text;
 use crate::user::{Owner, ResolverName, ResolverSpec};
 
 pub(super) fn check(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
@@ -65,22 +66,11 @@ pub(super) fn organization_unset(
     let keys = resolvers.map(|resolver| format!("`{}`", organization_key(resolver.as_str())));
     let keys = keys.collect::<Vec<_>>().join(", ");
     let fix = if others.iter().all(|other| other == name) {
-        text!(
-            "Reassign or delete the tokens of the old IDs. To keep requiring a token for these logins, set {keys}.",
-            "Weisen Sie die Token der alten IDs neu zu oder löschen Sie sie. Damit diese Anmeldenamen weiter ein Token brauchen, setzen Sie {keys}."
-        )
+        text!(doctor_reassign_or_delete_tokens, keys)
     } else {
-        text!(
-            "Set these to one name if the resolvers hold the same people, and otherwise to different names: {keys}.",
-            "Setzen Sie diese Einstellungen auf denselben Namen, wenn die Resolver dieselben Personen enthalten, sonst auf verschiedene: {keys}."
-        )
+        text!(doctor_set_these_one_name, keys)
     };
     let others = others.iter().map(ResolverName::as_str).collect::<Vec<_>>().join(", ");
-    let message = text!(
-        "Resolver {name} has users without a token ({users}) whose login is that of a token owner with another ID in {others}. \
-         If they are the same people, exemptions may bypass their tokens. If not, they may lose their exemptions.",
-        "Der Resolver {name} hat Benutzer ohne Token ({users}), deren Anmeldename in {others} einem Token-Besitzer mit anderer ID gehört. \
-         Sind es dieselben Personen, können Ausnahmen ihre Token umgehen. Andernfalls können sie ihre Ausnahmen verlieren."
-    );
+    let message = text!(doctor_resolver_name_users_without, name, users, others);
     Finding::warning("resolver_organization_unset", message, fix).about(AffectedObject::Resolver, &[name])
 }

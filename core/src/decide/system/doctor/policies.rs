@@ -1,6 +1,8 @@
 //! Checks the active policies. A risk is reported even if it affects only one user, because an attacker needs only one
 //! account without MFA.
 
+use tessera_texts::{Text, text};
+
 use super::finding::{AffectedObject, Finding};
 use crate::configuration::Configuration;
 use crate::policy::action_syntax::ActionMap;
@@ -11,7 +13,6 @@ use crate::policy::condition::user::UserCoverage;
 use crate::policy::nondefault_otp_parameters::nondefault_otp_actions;
 use crate::policy::value::{IntOrDuration, words};
 use crate::policy::{Policy, Scope};
-use crate::text::localized::{Text, text};
 use crate::text::shell::shell_quote;
 
 /// The `autoenrollment` values that select a token type.
@@ -62,7 +63,7 @@ fn covers(mfa_login: &Policy, policy: &Policy) -> bool {
 }
 
 fn after_rollout() -> Text {
-    text!(" once its users have tokens", ", sobald ihre Benutzer Token haben")
+    text!(doctor_once_users_tokens)
 }
 
 struct CheckedPolicy<'a> {
@@ -82,46 +83,31 @@ impl CheckedPolicy<'_> {
                 policy.user().is_ok_and(|users| matches!(users.coverage(), UserCoverage::Logins(_)));
             let named = items.get(passthru).map(|_| passthru);
             let actions: Vec<&str> = items.has_wildcard().then_some("*").into_iter().chain(named).collect();
-            let effect = text!(
-                "lets users without a token log in with their password alone",
-                "erlaubt Benutzern ohne Token die Anmeldung allein mit dem Passwort"
-            );
+            let effect = text!(doctor_lets_users_without_token);
             let finding = self.removal("passthru", &effect, &actions, Some(after_rollout()));
             findings.push(self.across_realms(finding.serious_if(!has_login_list)));
         }
         if is_action_enabled(policy, &authentication::PASS_ON_NO_TOKEN) {
-            let effect = text!(
-                "lets users without a token log in with any password",
-                "erlaubt Benutzern ohne Token die Anmeldung mit beliebigem Passwort"
-            );
+            let effect = text!(doctor_lets_users_without_token_log);
             let actions = [authentication::PASS_ON_NO_TOKEN.name];
             let finding = self.removal("pass_on_no_token", &effect, &actions, None);
             findings.push(self.across_realms(finding.serious_if(true)));
         }
         if is_action_enabled(policy, &enrollment::AUTOASSIGNMENT_WITHOUT_PASSWORD) {
-            let effect = text!(
-                "lets anyone with an OTP from an unassigned token log in as any user without a token",
-                "erlaubt jedem mit dem OTP eines freien Tokens die Anmeldung als beliebiger Benutzer ohne Token"
-            );
+            let effect = text!(doctor_lets_anyone_with_otp);
             let actions = [enrollment::AUTOASSIGNMENT_WITHOUT_PASSWORD.name];
             let finding = self.removal("autoassignment_without_password", &effect, &actions, None);
             findings.push(finding.serious_if(true));
         }
         let types = policy.explicit_value(&enrollment::AUTOENROLLMENT);
         if types.is_some_and(|types| words(&types).any(|word| AUTOENROLL_TYPES.contains(&word))) {
-            let effect = text!(
-                "requires only a password to enroll a user's first token",
-                "verlangt zum Einrichten des ersten Tokens nur das Passwort"
-            );
+            let effect = text!(doctor_requires_only_password_enroll);
             let actions = [enrollment::AUTOENROLLMENT.name];
             let finding = self.removal("autoenrollment", &effect, &actions, Some(after_rollout()));
             findings.push(self.across_realms(finding));
         }
         if policy.explicit_value(&enrollment::PARTITION).is_some() {
-            let effect = text!(
-                "makes qr and push tokens share one server key, so pairing is protected only by the serial",
-                "verwendet für QR- und Push-Token denselben Serverschlüssel, sodass nur die Seriennummer eine Kopplung schützt"
-            );
+            let effect = text!(doctor_makes_qr_and_push);
             findings.push(self.removal("shared_pairing_key", &effect, &[enrollment::PARTITION.name], None));
         }
         findings
@@ -130,10 +116,7 @@ impl CheckedPolicy<'_> {
     fn password_only_selfservice(&self, has_mfa_login: bool) -> Vec<Finding> {
         let mut findings = Vec::new();
         if is_action_enabled(self.policy, &selfservice::MFA_PASS_ON_NO_TOKEN) {
-            let effect = text!(
-                "lets users without a token sign in to self-service with their password alone",
-                "erlaubt Benutzern ohne Token die Anmeldung am Self-Service allein mit dem Passwort"
-            );
+            let effect = text!(doctor_lets_users_without_token_sign);
             let actions = [selfservice::MFA_PASS_ON_NO_TOKEN.name];
             let finding =
                 self.removal("selfservice_pass_on_no_token", &effect, &actions, Some(after_rollout()));
@@ -141,15 +124,8 @@ impl CheckedPolicy<'_> {
         }
         let adds_token = |name: &str| name.starts_with("enroll") || name == selfservice::ASSIGN.name;
         if !has_mfa_login && self.granted().any(adds_token) {
-            let effect = text!(
-                "lets users enroll their first token with only a password, because self-service asks for no second factor",
-                "verlangt für das erste Token nur das Passwort, weil der Self-Service keinen zweiten Faktor abfragt"
-            );
-            let fix = text!(
-                "Require a second factor for self-service, and send new users a link with `tessera token invite`.",
-                "Verlangen Sie im Self-Service einen zweiten Faktor, und senden Sie neuen Benutzern mit \
-                 `tessera token invite` einen Link."
-            );
+            let effect = text!(doctor_lets_users_enroll_their);
+            let fix = text!(doctor_require_second_factor_for);
             let new_policy = self.configuration.policies.unused_name("selfservice_mfa");
             let command = format!("tessera policy set {new_policy} --scope selfservice --action mfa_login");
             let finding = self.warning("selfservice_without_mfa", &effect, fix).with_command(command);
@@ -158,14 +134,8 @@ impl CheckedPolicy<'_> {
         let fresh_factor = self.policy.explicit_value(&selfservice::FRESH_FACTOR);
         if matches!(fresh_factor, Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0))) {
             let effect = match has_mfa_login {
-                true => text!(
-                    "lets an open self-service session change tokens without recent verification",
-                    "erlaubt Token-Änderungen im Self-Service ohne erneute Abfrage des zweiten Faktors"
-                ),
-                false => text!(
-                    "lets users change their tokens with only a password",
-                    "lässt Benutzer ihre Token allein mit dem Passwort ändern"
-                ),
+                true => text!(doctor_lets_open_self_service),
+                false => text!(doctor_lets_users_change_their),
             };
             let finding = self.removal("fresh_factor_off", &effect, &[selfservice::FRESH_FACTOR.name], None);
             findings.push(finding.serious_if(!has_mfa_login));
@@ -178,22 +148,13 @@ impl CheckedPolicy<'_> {
         let actions: Vec<&str> =
             self.granted().filter(|name| STATIC_TOKEN_ENROLL_ACTIONS.contains(name)).collect();
         if !actions.is_empty() {
-            let effect = text!(
-                "lets users enroll a static password as a token",
-                "lässt Benutzer ein Token einrichten, das nur aus einem festen Passwort besteht"
-            );
+            let effect = text!(doctor_lets_users_enroll_static);
             findings.push(self.removal("static_token_enrollment", &effect, &actions, None).serious_if(true));
         }
         let actions = nondefault_otp_actions(&self.policy.fields.scope, &self.policy.fields.action);
         if !actions.is_empty() {
-            let effect = text!(
-                "creates tokens for which Microsoft Authenticator and some other apps show wrong codes",
-                "erzeugt Token, für die Microsoft Authenticator und einige andere Apps falsche Codes anzeigen"
-            );
-            let condition = text!(
-                " unless all users have an app such as Aegis, FreeOTP or 2FAS",
-                ", sofern nicht alle Benutzer eine App wie Aegis, FreeOTP oder 2FAS haben"
-            );
+            let effect = text!(doctor_creates_tokens_for_which);
+            let condition = text!(doctor_unless_all_users_app);
             findings.push(self.removal("nondefault_otp_parameters", &effect, &actions, Some(condition)));
         }
         findings
@@ -208,17 +169,9 @@ impl CheckedPolicy<'_> {
             return None;
         }
         let actions = names.join(", ");
-        let effect = text!(
-            "has values that neither allow nor prohibit anything",
-            "enthält Werte, die nichts erlauben und nichts verbieten"
-        );
+        let effect = text!(doctor_values_neither_allow_nor);
         // Never suggest deleting such a policy: its author meant to allow or withhold something.
-        let fix = text!(
-            "Correct or remove `{actions}`. To withhold an action, exclude the users from the policies that \
-             turn it on, as in `*, !bob`.",
-            "Korrigieren oder entfernen Sie `{actions}`. Um eine Aktion zu entziehen, nehmen Sie die Benutzer \
-             aus den Richtlinien aus, die sie einschalten, etwa mit `*, !bob`."
-        );
+        let fix = text!(doctor_correct_or_remove_actions, actions);
         Some(self.warning("policy_without_effect", &effect, fix))
     }
 
@@ -229,7 +182,7 @@ impl CheckedPolicy<'_> {
     /// `effect` completes the sentence "Policy X ...".
     fn warning(&self, code: &'static str, effect: &Text, fix: Text) -> Finding {
         let name = &self.policy.name;
-        let message = text!("Policy {name} {effect}.", "Die Richtlinie {name} {effect}.", effect);
+        let message = text!(doctor_policy_name_effect, name, effect);
         Finding::warning(code, message, fix).about(AffectedObject::Policy, &[name])
     }
 
@@ -243,17 +196,12 @@ impl CheckedPolicy<'_> {
     ) -> Finding {
         let condition = condition.unwrap_or_default();
         if self.items.iter().count() == actions.len() {
-            let fix =
-                text!("Delete the policy{condition}.", "Löschen Sie die Richtlinie{condition}.", condition);
+            let fix = text!(doctor_delete_policy_condition, condition);
             let command = format!("tessera policy delete {}", shell_quote(self.policy.name.as_str()));
             return self.warning(code, effect, fix).with_command(command);
         }
         let actions = actions.join(", ");
-        let fix = text!(
-            "Remove `{actions}` from the policy's actions{condition}.",
-            "Entfernen Sie `{actions}` aus den Aktionen der Richtlinie{condition}.",
-            condition
-        );
+        let fix = text!(doctor_remove_actions_from_policys, actions, condition);
         self.warning(code, effect, fix)
     }
 
@@ -273,11 +221,7 @@ impl CheckedPolicy<'_> {
         });
         let Some((policy_realm, other)) = shared else { return finding };
         let risk = &finding.message;
-        let message = text!(
-            "{risk} It refers to realm {policy_realm}, so it also applies to users whose token is in realm {other}.",
-            "{risk} Sie bezieht sich auf den Realm {policy_realm} und gilt daher auch für Benutzer, die ihr Token im Realm {other} haben.",
-            risk
-        );
+        let message = text!(doctor_risk_refers_realm_policy, risk, policy_realm, other);
         Finding { message, ..finding }.serious_if(true)
     }
 }

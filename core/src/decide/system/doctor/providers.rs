@@ -1,5 +1,7 @@
 //! Checks message providers and invitation jobs.
 
+use tessera_texts::text;
+
 use super::finding::{AffectedObject, Finding};
 use crate::configuration::Configuration;
 use crate::configuration::fields::ignored_settings::{IgnoredSetting, ignored_settings};
@@ -12,7 +14,6 @@ use crate::message::provider_class::ProviderClass;
 use crate::record::Channel;
 use crate::secret::{Keyring, Purpose};
 use crate::state::StateRead;
-use crate::text::localized::text;
 use crate::text::shell::shell_quote;
 use crate::user::ProviderName;
 
@@ -40,15 +41,8 @@ pub(super) fn check_settings(configuration: &Configuration, keyring: &Keyring) -
 
 pub(super) fn proxy_unused(channel: Channel, name: &ProviderName, proxy: UnusedProxy) -> Finding {
     let (channel, key) = (channel.name(), proxy.key);
-    let consequence = if proxy.error.is_some() { "kann nicht senden" } else { "sendet direkt" };
-    let message = text!(
-        "The {channel} provider {name} does not use its proxy: {proxy}.",
-        "Der Anbieter {name} ({channel}) {consequence}, weil {key} keinen passenden Proxy nennt."
-    );
-    let fix = text!(
-        "Set {key} to the URL of an HTTP proxy, or remove it to connect directly.",
-        "Setzen Sie {key} auf die URL eines HTTP-Proxys, oder entfernen Sie die Einstellung."
-    );
+    let message = text!(doctor_channel_provider_name_does, channel, name, proxy);
+    let fix = text!(doctor_set_key_url_http, key);
     Finding::warning("provider_proxy_unused", message, fix).about(AffectedObject::Provider, &[name])
 }
 
@@ -60,30 +54,17 @@ pub(super) fn settings_ignored(
     let keys: Vec<&str> = settings.iter().map(|setting| setting.key.as_str()).collect();
     let flags: Vec<String> = keys.iter().map(|key| format!("--unset={}", shell_quote(key))).collect();
     let reasons: Vec<String> = settings.iter().map(ToString::to_string).collect();
-    let (channel, keys, reasons) = (channel.name(), keys.join(", "), reasons.join("; "));
-    let message = text!(
-        "The {channel} provider {name} ignores some of its settings: {reasons}.",
-        "Der Anbieter {name} ({channel}) ignoriert diese Einstellungen: {keys}."
-    );
-    let fix =
-        text!("Correct or remove these settings.", "Korrigieren oder entfernen Sie diese Einstellungen.");
+    let (channel, reasons) = (channel.name(), reasons.join("; "));
+    let message = text!(doctor_channel_provider_name_ignores, channel, name, reasons);
+    let fix = text!(doctor_correct_or_remove_these);
     Finding::warning("provider_settings_ignored", message, fix)
         .about(AffectedObject::Provider, &[name])
         .with_command(format!("tessera provider add {name} --type {channel} {}", flags.join(" ")))
 }
 
 pub(super) fn country_missing(name: &ProviderName) -> Finding {
-    let message = text!(
-        "The SMS provider {name} has no default country, so phone numbers without + may be refused or misread.",
-        "Der SMS-Anbieter {name} hat keine Standard-Ländervorwahl. Nummern ohne + können daher abgelehnt oder \
-         falsch gelesen werden."
-    );
-    let fix = text!(
-        "Set DEFAULT_COUNTRY_CODE to the country code of your national numbers, such as +49, or to \
-         `included` if every number starts with its country code.",
-        "Setzen Sie DEFAULT_COUNTRY_CODE auf die Ländervorwahl Ihrer nationalen Nummern, etwa +49, oder \
-         auf `included`, wenn jede Nummer mit ihrer Ländervorwahl beginnt."
-    );
+    let message = text!(doctor_sms_provider_name_no, name);
+    let fix = text!(doctor_set_default_country_code);
     Finding::warning("provider_country_missing", message, fix)
         .about(AffectedObject::Provider, &[name])
         .with_command(format!("tessera provider add {name} --type sms --set DEFAULT_COUNTRY_CODE=CODE"))
@@ -98,14 +79,8 @@ pub fn check_invitations(state: &dyn StateRead) -> Option<Finding> {
 /// Omits the errors, which can quote addresses that the caller may not see.
 pub(super) fn invitations_delayed(jobs: &[u32]) -> Finding {
     let jobs = jobs.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
-    let message = text!(
-        "These invitation jobs are delayed and will retry: {jobs}.",
-        "Diese Einladungsaufträge sind verzögert und werden erneut versucht: {jobs}."
-    );
-    let fix = text!(
-        "Correct the error that the list of jobs shows, or wait if a quota is used up.",
-        "Beheben Sie den Fehler aus der Auftragsliste, oder warten Sie, falls ein Kontingent erschöpft ist."
-    );
+    let message = text!(doctor_these_invitation_jobs_delayed, jobs);
+    let fix = text!(doctor_correct_error_list_jobs);
     let finding = Finding::warning("invitations_delayed", message, fix);
     Finding { object: AffectedObject::Provider, ..finding.with_command("tessera user invitations list") }
 }

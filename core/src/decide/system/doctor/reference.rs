@@ -238,7 +238,8 @@ fn codes_in_sources() -> BTreeSet<String> {
 fn render((finding, note): &Example) -> String {
     let Finding { code, severity, message, fix, command, .. } = finding;
     let severity = format!("**{severity:?}.** {note}");
-    let (message, severity, fix) = (&message.english, severity.trim_end(), fix.english.replace('[', r"\["));
+    let (message, severity, fix) =
+        (&message.to_string(), severity.trim_end(), fix.to_string().replace('[', r"\["));
     let command = command.as_ref().map(|line| format!("\n```sh\n{line}\n```\n")).unwrap_or_default();
     format!("\n### `{code}`\n\n> {message}\n\n{severity}\n\n**Fix:** {fix}\n{command}")
 }

@@ -1,5 +1,7 @@
 //! Checks resolvers.
 
+use tessera_texts::text;
+
 use super::finding::{AffectedObject, Finding};
 use crate::configuration::Configuration;
 use crate::context::{Context, Request as _};
@@ -7,7 +9,6 @@ use crate::decide::users::resolver_overview::GetResolverOverview;
 use crate::decision::Stop;
 use crate::record::{Parameter, ResolverKind};
 use crate::resolver::resolver_name::name_of;
-use crate::text::localized::text;
 use crate::user::ResolverName;
 
 /// The values of `UIDTYPE` that select the DN.
@@ -26,18 +27,8 @@ pub(super) fn unstable_user_ids(configuration: &Configuration) -> impl Iterator<
 }
 
 pub(super) fn user_id_is_dn(name: &ResolverName) -> Finding {
-    let message = text!(
-        "Resolver {name} identifies users by their DN. A user who is moved or renamed loses their tokens, and \
-         the next user with that DN inherits them.",
-        "Der Resolver {name} erkennt Benutzer an ihrem DN. Wer verschoben oder umbenannt wird, verliert seine \
-         Token, und der nächste Benutzer mit diesem DN erbt sie."
-    );
-    let fix = text!(
-        "Set the resolver's unique ID attribute (UIDTYPE) to entryUUID, nsUniqueId or objectGUID. \
-         The tokens move to the new IDs.",
-        "Setzen Sie das ID-Attribut des Resolvers (UIDTYPE) auf entryUUID, nsUniqueId oder objectGUID. \
-         Die Token werden auf die neuen IDs übertragen."
-    );
+    let message = text!(doctor_resolver_name_identifies_users, name);
+    let fix = text!(doctor_set_resolvers_unique_id);
     Finding::warning("user_id_is_dn", message, fix).about(AffectedObject::Resolver, &[name])
 }
 
@@ -52,24 +43,14 @@ pub(super) fn unavailable(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
 }
 
 pub(super) fn resolver_unavailable(name: &str) -> Finding {
-    let message = text!(
-        "Resolver {name} is unavailable on this node.",
-        "Der Resolver {name} ist auf diesem Knoten nicht verfügbar."
-    );
-    let fix =
-        text!("Test the resolver to see the cause.", "Testen Sie den Resolver, um die Ursache zu sehen.");
+    let message = text!(doctor_resolver_name_unavailable_on, name);
+    let fix = text!(doctor_test_resolver_see_cause);
     Finding::warning("resolver_unavailable", message, fix).about(AffectedObject::Resolver, &[name])
 }
 
 /// Reports that a check needed all users and groups of a resolver.
 pub(super) fn unchecked(resolver: &ResolverName) -> Finding {
-    let message = text!(
-        "Resolver {resolver} did not list all users and groups, so the rules for them were not checked.",
-        "Der Resolver {resolver} hat nicht alle Benutzer und Gruppen aufgelistet; die Regeln für sie wurden nicht geprüft."
-    );
-    let fix = text!(
-        "If this persists, test the resolver and check its size limit. For Entra ID, add the groups to `GROUP_NAMES`.",
-        "Bleibt es dabei, testen Sie den Resolver und prüfen Sie sein Größenlimit. Tragen Sie bei Entra ID die Gruppen in `GROUP_NAMES` ein."
-    );
+    let message = text!(doctor_resolver_resolver_did_not, resolver);
+    let fix = text!(doctor_if_persists_test_resolver);
     Finding::warning("logins_unchecked", message, fix).about(AffectedObject::Resolver, &[resolver])
 }

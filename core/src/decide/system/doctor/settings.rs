@@ -1,32 +1,24 @@
 //! Checks for settings that weaken logins or do not work as written.
 
+use tessera_texts::{Text, text};
+
 use super::finding::{AffectedObject, Finding};
 use crate::settings::masking::{Syntax, mask};
 use crate::settings::{Settings, find, has_path, needs_plaintext, stored_key};
-use crate::text::localized::{Text, text};
 use crate::text::shell::shell_quote;
 
 pub(super) fn check(settings: &Settings) -> Vec<Finding> {
     let mut findings = Vec::new();
     if settings.accepts_unknown_users() {
-        let effect = text!(
-            "unknown users can log in with any password",
-            "Unbekannte Benutzer können sich mit beliebigem Passwort anmelden"
-        );
+        let effect = text!(doctor_unknown_users_can_log);
         findings.push(switched_on("pass_on_user_not_found", "PassOnUserNotFound", &effect).serious_if(true));
     }
     if settings.allows_users_without_token() {
-        let effect = text!(
-            "users without a token can log in with any password",
-            "Benutzer ohne Token können sich mit beliebigem Passwort anmelden"
-        );
+        let effect = text!(doctor_users_without_token_can);
         findings.push(switched_on("pass_on_user_no_token", "PassOnUserNoToken", &effect).serious_if(true));
     }
     if settings.init_resets_counter() {
-        let effect = text!(
-            "used codes become valid again when an administrator enrolls their seed again",
-            "Benutzte Codes werden wieder gültig, wenn ein Administrator ihren Seed erneut einrichtet"
-        );
+        let effect = text!(doctor_used_codes_become_valid);
         findings.push(switched_on("init_resets_counter", "security.init_resets_counter", &effect));
     }
     let keys = settings.iter().map(|(key, _)| key.as_str());
@@ -42,8 +34,8 @@ pub(super) fn check(settings: &Settings) -> Vec<Finding> {
 }
 
 fn switched_on(code: &'static str, key: &str, effect: &Text) -> Finding {
-    let message = text!("{key} is on: {effect}.", "{key} ist eingeschaltet: {effect}.", effect);
-    Finding::warning(code, message, text!("Turn the setting off.", "Schalten Sie die Einstellung aus."))
+    let message = text!(doctor_key_on_effect, key, effect);
+    Finding::warning(code, message, text!(doctor_turn_setting_off))
         .about(AffectedObject::Setting, &[key])
         .with_command(format!("tessera config set {key} False"))
 }
@@ -52,17 +44,13 @@ fn switched_on(code: &'static str, key: &str, effect: &Text) -> Finding {
 #[must_use]
 pub fn unreadable(key: &str, effective: Option<&str>) -> Finding {
     let consequence = match effective {
-        Some("") => text!("It counts as unset.", "Er gilt als nicht gesetzt."),
-        Some(value) => text!("Tessera uses {value} instead.", "Tessera verwendet stattdessen {value}."),
-        None => text!("The feature that needs it does not work.", "Die zugehörige Funktion fällt aus."),
+        Some("") => text!(doctor_counts_as_unset),
+        Some(value) => text!(doctor_tessera_uses_value_instead, value),
+        None => text!(doctor_feature_needs_does_not),
     };
-    let message = text!(
-        "The stored value of {key} is invalid or encrypted. {consequence}",
-        "Der gespeicherte Wert von {key} ist ungültig oder verschlüsselt. {consequence}",
-        consequence
-    );
+    let message = text!(doctor_stored_value_key_invalid, key, consequence);
     let expected = find(key).map(|spec| spec.value_type.expected()).unwrap_or_default();
-    let fix = text!("Set it to {expected}.", "Speichern Sie einen gültigen Wert.");
+    let fix = text!(doctor_set_expected, expected);
     let command = effective.map(|value| match (value, find(key).map(|spec| spec.default)) {
         ("", None | Some("")) => format!("tessera config delete {}", shell_quote(key)),
         _ => format!("tessera config set {} {}", shell_quote(key), shell_quote(value)),
@@ -73,15 +61,7 @@ pub fn unreadable(key: &str, effective: Option<&str>) -> Finding {
 
 #[must_use]
 pub fn public_url_path() -> Finding {
-    let message = text!(
-        "The public URL has a path, but the web pages work only at the root of a host; links fail unless a proxy removes \
-         the path and also forwards the root.",
-        "Die öffentliche URL hat einen Pfad, die Webseiten funktionieren aber nur ohne. Links schlagen fehl, sofern \
-         kein Proxy den Pfad entfernt und auch Anfragen ohne diesen Pfad weiterleitet."
-    );
-    let fix = text!(
-        "Give Tessera its own host name or port, and remove the path from selfservice.url.",
-        "Geben Sie Tessera einen eigenen Hostnamen oder Port, und entfernen Sie den Pfad aus selfservice.url."
-    );
+    let message = text!(doctor_public_url_path_but);
+    let fix = text!(doctor_give_tessera_own_host);
     Finding::warning("public_url_path", message, fix).about(AffectedObject::Setting, &["selfservice.url"])
 }

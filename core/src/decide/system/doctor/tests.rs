@@ -210,11 +210,11 @@ fn serials_are_capped_and_require_list_permission() {
         let findings = check_tokens(&state, may_list);
         let [finding] = &findings[..] else { panic!("{findings:?}") };
         assert_eq!(finding.names.len(), named);
-        assert!(finding.message.english.ends_with(end), "{finding:?}");
+        assert!(finding.message.to_string().ends_with(end), "{finding:?}");
     }
     let mut cached = check_tokens(&state, true).remove(0);
     cached.redact();
-    assert!(cached.names.is_empty() && cached.message.english.ends_with(": 25 in total."), "{cached:?}");
+    assert!(cached.names.is_empty() && cached.message.to_string().ends_with(": 25 in total."), "{cached:?}");
 }
 
 /// Returns noon on the given day. The checks run at noon on day 100.

@@ -2,12 +2,13 @@
 
 use std::ops::ControlFlow;
 
+use tessera_texts::{Text, text};
+
 use super::finding::{AffectedObject, Finding};
 use crate::decide::person::departure::has_unknown_owner;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::record::{TokenType, TokenV1};
 use crate::state::StateRead;
-use crate::text::localized::{Text, text};
 
 /// Maximum number of serials listed in a finding.
 const SERIALS_MAX: usize = 20;
@@ -62,41 +63,25 @@ pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding
 
 impl AffectedTokens {
     pub(super) fn static_passwords(&self) -> Finding {
-        let problem = text!(
-            "Assigned spass or pw tokens let their owners log in with a fixed password that never expires",
-            "Zugewiesene spass- oder pw-Token erlauben die Anmeldung mit einem festen Passwort, das nie abläuft"
-        );
-        let fix = text!(
-            "Issue replacement tokens, then remove the old ones with `tessera token remove SERIAL`.",
-            "Geben Sie den Besitzern andere Token und entfernen Sie die bisherigen mit `tessera token remove SERIAL`."
-        );
+        let problem = text!(doctor_assigned_spass_or_pw);
+        let fix = text!(doctor_issue_replacement_tokens_then);
         self.finding("static_tokens", &problem, fix)
     }
 
     pub(super) fn unknown_owners(&self) -> Finding {
-        let problem = text!(
-            "Tokens are suspended because their stored user ID does not show whose they are",
-            "Token sind ausgesetzt, weil ihre gespeicherte Benutzer-ID den Besitzer nicht erkennen lässt"
-        );
-        let fix = text!(
-            "Find each owner with `tessera audit search --serial SERIAL`, and assign the token again or remove it.",
-            "Ermitteln Sie die Besitzer mit `tessera audit search --serial SERIAL`. Weisen Sie die Token neu zu oder entfernen Sie sie."
-        );
+        let problem = text!(doctor_tokens_suspended_because_their);
+        let fix = text!(doctor_find_each_owner_with);
         self.finding("token_owner_unknown", &problem, fix)
     }
 
     fn finding(&self, code: &'static str, problem: &Text, fix: Text) -> Finding {
         let Self { count, serials } = self;
-        let total = text!("{problem}: {count} in total.", "{problem}: insgesamt {count}.", problem);
+        let total = text!(doctor_problem_count_in_total, problem, count);
         let (named, more) = (serials.join(", "), count.saturating_sub(serials.len()));
         let message = match (serials.is_empty(), more) {
             (true, _) => total.clone(),
-            (false, 0) => text!("{problem}: {named}.", "{problem}: {named}.", problem),
-            _ => text!(
-                "{problem}: {named} and {more} more.",
-                "{problem}: {named} und {more} weitere.",
-                problem
-            ),
+            (false, 0) => text!(doctor_problem_named, problem, named),
+            _ => text!(doctor_problem_named_and_more, problem, named, more),
         };
         let finding = Finding::warning(code, message, fix).about(AffectedObject::Token, serials);
         Finding { message_without_names: Some(total), ..finding }

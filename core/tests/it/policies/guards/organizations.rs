@@ -258,7 +258,7 @@ fn the_doctor_reports_namesakes_until_both_resolvers_have_an_organization() {
     site.state.set("resolver_organization.old", "corp");
     let findings = namesakes(&mut site);
     let [finding] = &findings[..] else { panic!("{findings:?}") };
-    let message = &finding.message.english;
+    let message = &finding.message.to_string();
     assert_eq!(finding.names, ["other"]);
     assert!(message.contains("without a token (1)") && message.contains("another ID in old."), "{message}");
     declare(&mut site);

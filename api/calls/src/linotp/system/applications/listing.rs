@@ -5,7 +5,6 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::applications::{RecentCaller, other_callers, recent_logins, warning_text};
 use tessera_api_ops::audit::recent::Unread;
@@ -18,6 +17,7 @@ use tessera_core::decide::system::applications::{
     with_current_names,
 };
 use tessera_node::audit::CheckedAuditRow;
+use tessera_texts::Language;
 
 const TOKEN_FAILURE: &str = "token_request_failed";
 
@@ -244,7 +244,7 @@ struct Applications {
 }
 
 pub(super) fn warning_texts(warnings: &[ApplicationWarning]) -> Vec<String> {
-    warnings.iter().map(|warning| warning_text(warning, Language::English)).collect()
+    warnings.iter().map(|warning| warning_text(warning, Language::En)).collect()
 }
 
 pub(crate) const LIST: Doc =

@@ -4,7 +4,6 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
-use tessera_api_http::say;
 use tessera_api_ops::applications::recent_logins;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::system::applications::{
@@ -13,6 +12,7 @@ use tessera_core::decide::system::applications::{
 };
 use tessera_core::decide::system::radius_clients::RemoveRadiusClient;
 use tessera_core::decision::Refusal;
+use tessera_texts::{msg, say};
 
 use super::view::DetailPage;
 use crate::admin::applications::confirmation::Confirmation;
@@ -93,7 +93,7 @@ async fn add_key(
         }
         Err(failure) => editor.refuse(failure)?,
     }
-    let title = ctx.language.say("No key was added", "Kein Schlüssel hinzugefügt");
+    let title = ctx.language.say(msg::app_no_key_added);
     Ok(task_page(ctx, name, &editor.alert(title, &[], &url(name))))
 }
 
@@ -101,20 +101,14 @@ async fn set_enabled(call: &Call, ctx: &AdminContext, name: &str, enabled: bool)
     let (language, page) = (ctx.language, url(name));
     let (title, consequence, verb) = match enabled {
         true => (
-            say!(language, "Enable {name}?", "{name} aktivieren?"),
-            language.say(
-                "Users will be able to log in there again.",
-                "Benutzer können sich dort dann wieder anmelden.",
-            ),
-            language.say("Enable", "Aktivieren"),
+            say!(language, app_enable_name, name),
+            language.say(msg::app_users_will_able_log),
+            language.say(msg::common_enable),
         ),
         false => (
-            say!(language, "Disable {name}?", "{name} deaktivieren?"),
-            language.say(
-                "Every login there will be rejected. The settings are kept.",
-                "Jede Anmeldung dort wird dann abgelehnt. Die Einstellungen bleiben erhalten.",
-            ),
-            language.say("Disable", "Deaktivieren"),
+            say!(language, app_disable_name, name),
+            language.say(msg::app_every_login_there_will),
+            language.say(msg::common_disable),
         ),
     };
     let flash = Flash { action: "save", subject: name, count: 1 };
@@ -140,12 +134,9 @@ async fn set_enabled(call: &Call, ctx: &AdminContext, name: &str, enabled: bool)
 async fn remove(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Result<Reply, Failure> {
     let name = entry.application.name.as_str();
     let confirmation = Confirmation {
-        title: &say!(ctx.language, "Delete {name}?", "{name} löschen?"),
-        consequence: ctx.language.say(
-            "This also deletes its keys and RADIUS clients. To keep them, disable the application instead.",
-            "Dabei werden auch ihre Schlüssel und RADIUS-Clients gelöscht. Um sie zu behalten, deaktivieren Sie die Anwendung.",
-        ),
-        verb: ctx.language.say("Delete", "Löschen"),
+        title: &say!(ctx.language, common_delete_name, name),
+        consequence: ctx.language.say(msg::app_also_deletes_keys_and),
+        verb: ctx.language.say(msg::common_delete),
         audit_action: "system/delApplication",
         url: &url(name),
         next_url: LIST_URL,
@@ -163,12 +154,9 @@ fn selected_client<'e>(call: &Call, entry: &'e ApplicationEntry) -> Result<&'e R
 async fn remove_client(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Result<Reply, Failure> {
     let name = selected_client(call, entry)?.name.as_str();
     let confirmation = Confirmation {
-        title: &say!(ctx.language, "Remove {name}?", "{name} entfernen?"),
-        consequence: ctx.language.say(
-            "Requests from this client will be ignored, so users can no longer log in through it.",
-            "Anfragen dieses Clients werden dann ignoriert. Anmeldungen über ihn sind nicht mehr möglich.",
-        ),
-        verb: ctx.language.say("Remove", "Entfernen"),
+        title: &say!(ctx.language, common_remove_name, name),
+        consequence: ctx.language.say(msg::app_requests_from_client_will),
+        verb: ctx.language.say(msg::common_remove_label),
         audit_action: "system/delRadiusClient",
         url: &url(entry.application.name.as_str()),
         next_url: LIST_URL,
@@ -180,12 +168,9 @@ async fn remove_client(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry
 async fn revoke_key(call: &Call, ctx: &AdminContext, name: &str) -> Result<Reply, Failure> {
     let (id, page) = (call.params.required("id")?, url(name));
     let confirmation = Confirmation {
-        title: &say!(ctx.language, "Revoke key {id} of {name}?", "Schlüssel {id} von {name} widerrufen?"),
-        consequence: ctx.language.say(
-            "Clients that still use this key will be rejected. This cannot be undone.",
-            "Clients, die diesen Schlüssel noch verwenden, werden dann abgelehnt. Das lässt sich nicht rückgängig machen.",
-        ),
-        verb: ctx.language.say("Revoke", "Widerrufen"),
+        title: &say!(ctx.language, app_revoke_key_id_name, id, name),
+        consequence: ctx.language.say(msg::app_clients_still_use_key),
+        verb: ctx.language.say(msg::common_revoke_label),
         audit_action: "system/delApplicationKey",
         url: &page,
         next_url: &page,

@@ -2,13 +2,12 @@
 
 use maud::{Html, html};
 use tessera_api_http::call::Call;
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::dry_run::overview::Narrowing;
 use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus, with_current_names};
 use tessera_node::audit::CheckedAuditRow;
+use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::applications::connection::Connection;
 use crate::admin::applications::labels::{badge, enrollment_gaps, enrollment_text, rules, warning, warnings};
@@ -37,8 +36,8 @@ impl DetailPage<'_> {
         let Self { call, ctx, entry, .. } = *self;
         let (name, record) = (entry.application.name.as_str(), &entry.application.record);
         let connection = Connection { call, ctx, entry };
-        let task = |class: &str, task: &str, english: &str, german: &str| {
-            html! { @if ctx.has_right(WRITE) { (button(class, &format!("{}?ask={task}", url(name)), None, language.say(english, german))) } }
+        let task = |class: &str, task: &str, text: Label| {
+            html! { @if ctx.has_right(WRITE) { (button(class, &format!("{}?ask={task}", url(name)), None, language.say(text))) } }
         };
         html! {
             div.work.person.application {
@@ -46,11 +45,11 @@ impl DetailPage<'_> {
                 div.head {
                     h1 { (name) }
                     (badge(language, record, None))
-                    (task("", "try", "Test a login…", "Anmeldung testen…"))
-                    (task("main", "edit", "Edit…", "Bearbeiten…"))
+                    (task("", "try", msg::app_test_login))
+                    (task("main", "edit", msg::common_edit))
                 }
                 @if !record.enabled {
-                    (warning(language.say("This application is disabled, and rejects every login.", "Diese Anwendung ist deaktiviert und lehnt jede Anmeldung ab.")))
+                    (warning(language.say(msg::app_application_disabled_and_rejects)))
                 }
                 section.question #rules {
                     p.statement { (rules(language, record, self.statuses.ready().and_then(|all| all.values().next()))) }
@@ -58,13 +57,13 @@ impl DetailPage<'_> {
                     (self.policies(language))
                 }
                 div.halves {
-                    section.card.question { h2 { (language.say("Connection", "Verbindung")) } (connection.render(language)) }
+                    section.card.question { h2 { (language.say(msg::common_connection)) } (connection.render(language)) }
                     section.card.question { (connection.device_settings(language, !record.connection.keys.is_empty())) }
                 }
                 section #recent-logins {
                     div.head {
-                        h2 { (language.say("Recent logins", "Letzte Anmeldungen")) }
-                        @if ctx.has_right("audit/view") { a href=(logins_url(name)) { (language.say("All logins", "Alle Anmeldungen")) } }
+                        h2 { (language.say(msg::common_recent_logins)) }
+                        @if ctx.has_right("audit/view") { a href=(logins_url(name)) { (language.say(msg::app_all_logins)) } }
                     }
                     (self.dropped_packets(language))
                     (self.logins.render(language, |logins| match logins {
@@ -73,8 +72,8 @@ impl DetailPage<'_> {
                     }))
                 }
                 div.buttons {
-                    @if record.enabled { (task("", "disable", "Disable…", "Deaktivieren…")) } @else { (task("", "enable", "Enable…", "Aktivieren…")) }
-                    (task("stop", "remove", "Delete…", "Löschen…"))
+                    @if record.enabled { (task("", "disable", msg::common_disable_dialog)) } @else { (task("", "enable", msg::common_enable_dialog)) }
+                    (task("stop", "remove", msg::common_delete_dialog))
                 }
             }
         }
@@ -99,11 +98,11 @@ impl DetailPage<'_> {
                         // An invitation job takes one group.
                         @if record.groups.len() > 1 {
                             @for group in counts.invitable_groups.iter().filter_map(|position| record.groups.get(*position)) {
-                                (invite(&group.name, say!(language, "Invite {}…", "{} einladen…", group.name)))
+                                (invite(&group.name, say!(language, app_invite_name, name = group.name)))
                             }
                         } @else {
                             (invite(record.groups.first().map_or("", |group| &group.name),
-                                say!(language, "Invite {} more…", "Weitere einladen ({})…", language.number(counts.invitable))))
+                                say!(language, app_invite_count_more, count = counts.invitable)))
                         }
                     }
                 }
@@ -119,15 +118,14 @@ impl DetailPage<'_> {
             @if !found.is_empty() {
                 div.note {
                     (Icon::Shield)
-                    h2 { (language.say("Policies that can also apply", "Richtlinien, die zusätzlich gelten können")) }
+                    h2 { (language.say(msg::app_policies_can_also_apply)) }
                     @for (name, narrowing) in found {
                         p {
                             a href=(policies::view::url(name.as_str())) { (name) } " "
                             (match narrowing {
-                                Narrowing::Users => language.say("limits who may log in, from where or when.", "begrenzt, wer sich wann und von wo anmelden darf."),
-                                Narrowing::Tokens => language.say("allows only certain tokens.", "erlaubt nur bestimmte Token."),
-                                Narrowing::Forwarding => language.say("forwards logins, so another server checks the codes.",
-                                    "leitet Anmeldungen weiter; die Codes prüft dann ein anderer Server."),
+                                Narrowing::Users => language.say(msg::app_limits_who_may_log),
+                                Narrowing::Tokens => language.say(msg::app_allows_only_certain_tokens),
+                                Narrowing::Forwarding => language.say(msg::app_forwards_logins_so_another),
                             })
                         }
                     }
@@ -142,8 +140,8 @@ impl DetailPage<'_> {
         html! {
             @if is_radius && !self.call.shared.metrics.drop_tracker.recent(self.ctx.now).is_empty() {
                 p.soft {
-                    (language.say("Is a login missing? ", "Fehlt eine Anmeldung? "))
-                    a href={ (LIST_URL) "#radius" } { (language.say("This node has dropped RADIUS packets.", "Dieser Knoten hat RADIUS-Pakete verworfen.")) }
+                    (language.say(msg::app_login_missing))
+                    a href={ (LIST_URL) "#radius" } { (language.say(msg::app_node_dropped_radius_packets)) }
                 }
             }
         }
@@ -151,12 +149,12 @@ impl DetailPage<'_> {
 
     fn login_table(&self, language: Language, rows: &[CheckedAuditRow]) -> Html {
         if rows.is_empty() {
-            return html! { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } };
+            return html! { p.soft { (language.say(msg::common_none_in_audit_log)) } };
         }
         html! {
             table.table {
                 thead {
-                    tr { th { (language.say("Time", "Zeit")) } th { (language.say("User", "Benutzer")) } th { (language.say("Result", "Ergebnis")) } th.end { "Client" } }
+                    tr { th { (language.say(msg::common_time)) } th { (language.say(msg::common_user)) } th { (language.say(msg::app_result)) } th.end { "Client" } }
                 }
                 tbody {
                     @for login in rows {

@@ -1,7 +1,6 @@
 //! The form's fields, which are named after the parameters of `/system/setApplication`.
 
 use maud::html;
-use tessera_api_http::language::Language;
 use tessera_api_ops::applications::{claimed_groups_text, group_reference, replies_text};
 use tessera_core::configuration::Configuration;
 use tessera_core::configuration::application::is_second_factor;
@@ -10,6 +9,7 @@ use tessera_core::record::{
     ApplicationKind, ApplicationV1, FirstFactor, OidcClientV1, OidcOptionsV1, TokenType,
 };
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_texts::{Language, msg};
 
 use crate::admin::applications::labels::{kind_label, warning};
 use crate::admin::applications::oidc;
@@ -70,20 +70,19 @@ impl<'a> Table<'a> {
     }
 
     fn connection(&self) -> Group<'a> {
-        let say = |english, german| self.language.say(english, german);
+        let say = |text| self.language.say(text);
         let name = match self.stored {
             Some(entry) => Field::hidden("name", entry.application.name.as_str()),
-            None => Field::new("name", "Name", Text).values(self.adopted_client).help(say(
-                "Without spaces, such as vpn. Users see this name until you set a title.",
-                "Ohne Leerzeichen, etwa vpn. Benutzer sehen diesen Namen, bis Sie einen Titel festlegen.",
-            )),
+            None => Field::new("name", "Name", Text)
+                .values(self.adopted_client)
+                .help(say(msg::app_without_spaces_such_as)),
         };
         let kinds = ApplicationKind::ALL.map(|kind| (kind.name(), kind_label(self.language, kind)));
         let control = if self.is_connected() { Control::Hidden } else { Choice(kinds.into()) };
         let mut fields =
-            vec![name, Field::new("type", say("Type", "Typ"), control).value(self.kind().name())];
+            vec![name, Field::new("type", say(msg::common_type), control).value(self.kind().name())];
         if let Some(client) = self.adopted_client {
-            let after = html! { p { (say("The device keeps its addresses and shared secret.", "Das Gerät behält seine Adressen und sein Shared Secret.")) } };
+            let after = html! { p { (say(msg::app_device_keeps_addresses_and)) } };
             fields.push(Field { after, ..Field::hidden("radius_clients", client) });
         } else if self
             .stored
@@ -91,12 +90,11 @@ impl<'a> Table<'a> {
         {
             // The addresses of several RADIUS clients are edited with each client.
             let after = html! {
-                span.help.for-radius { (say("The device’s IP addresses or networks, such as 192.0.2.10, 10.1.0.0/16",
-                    "IP-Adressen oder Netze des Geräts, etwa 192.0.2.10, 10.1.0.0/16")) }
-                span.help.for-http { (say("Leave empty, unless a client cannot send a key.", "Leer lassen, außer ein Client kann keinen Schlüssel senden.")) }
+                span.help.for-radius { (say(msg::app_devices_ip_addresses_or)) }
+                span.help.for-http { (say(msg::app_leave_empty_unless_client)) }
             };
             let addresses = self.stored.map(|entry| entry.addresses().join(", "));
-            let field = Field::new("address", say("Addresses", "Adressen"), Text).values(addresses);
+            let field = Field::new("address", say(msg::common_addresses), Text).values(addresses);
             fields.push(Field {
                 after,
                 class: "addresses",
@@ -108,7 +106,7 @@ impl<'a> Table<'a> {
     }
 
     fn users(&self) -> Group<'a> {
-        let say = |english, german| self.language.say(english, german);
+        let say = |text| self.language.say(text);
         let clients = &self.configuration.radius_clients;
         let adopted = clients.iter().find(|client| Some(client.name.as_str()) == self.adopted_client);
         let realm = self.record().map(|record| record.realm.clone());
@@ -117,16 +115,11 @@ impl<'a> Table<'a> {
             .or_else(|| self.configuration.settings.default_realm());
         let realm = realm.map(|realm| realm.to_string()).filter(|realm| realm != ADMIN_REALM);
         let stored = self.record().into_iter();
-        let groups = Field::new(
-            "groups",
-            say("Allowed groups", "Erlaubte Gruppen"),
-            List(say("Another group", "Weitere Gruppe")),
-        )
-        .values(stored.flat_map(|record| record.groups.iter().map(|group| group_reference(record, group))))
-        .help(say(
-            "Without a group, all users in the realm may log in.",
-            "Ohne Gruppe dürfen sich alle Benutzer des Realms anmelden.",
-        ));
+        let groups = Field::new("groups", say(msg::app_allowed_groups), List(say(msg::app_another_group)))
+            .values(
+                stored.flat_map(|record| record.groups.iter().map(|group| group_reference(record, group))),
+            )
+            .help(say(msg::app_without_group_all_users));
         let after = self.picker.suggestions(self.language, "known-groups", false);
         let realms = Choice(self.realms().map(|realm| (realm, realm)).collect());
         let fields = [
@@ -137,27 +130,25 @@ impl<'a> Table<'a> {
     }
 
     fn first_factor(&self) -> Group<'a> {
-        let say = |english, german| self.language.say(english, german);
+        let say = |text| self.language.say(text);
         let label = |factor| match factor {
-            FirstFactor::Password => say("Directory password", "Passwort aus dem Verzeichnis"),
-            FirstFactor::Pin => say("Token PIN", "Token-PIN"),
-            FirstFactor::Application => say("Checked by the application", "Prüft die Anwendung selbst"),
+            FirstFactor::Password => say(msg::app_directory_password),
+            FirstFactor::Pin => say(msg::app_token_pin),
+            FirstFactor::Application => say(msg::app_checked_by_application),
         };
         let after = html! {
             div.for-trusted {
-                (warning(say("Tessera then accepts the code alone. Choose this only if the application checks a password, SSH key or certificate first.",
-                    "Tessera akzeptiert dann den Code allein. Wählen Sie das nur, wenn die Anwendung vorher Passwort, SSH-Schlüssel oder Zertifikat prüft.")))
+                (warning(say(msg::app_tessera_then_accepts_code)))
             }
         };
         let options = Choice(FirstFactor::ALL.map(|factor| (factor.name(), label(factor))).into());
         let stored = self.record().map(|record| record.first_factor).unwrap_or_default();
-        let field =
-            Field::new("first_factor", say("First factor", "Erster Faktor"), options).value(stored.name());
+        let field = Field::new("first_factor", say(msg::app_first_factor), options).value(stored.name());
         Group::new([Field { after, ..field }]).class("question first-factor")
     }
 
     fn methods(&self) -> Group<'a> {
-        let say = |english, german| self.language.say(english, german);
+        let say = |text| self.language.say(text);
         let stored = self.record().and_then(|record| record.methods.as_deref()).unwrap_or_default();
         // The stored methods come first, so that saving keeps their order.
         let is_offered = |method: &&TokenType| self.kind().can_carry(**method) && is_second_factor(**method);
@@ -166,51 +157,36 @@ impl<'a> Table<'a> {
             stored.iter().chain(others).map(|method| (method.name(), type_label(self.language, *method)));
         let field = Field::new("methods", "", Checkboxes(options.collect()))
             .values(stored.iter().map(|method| method.name()))
-            .help(say(
-                "If you select none, every second factor is allowed.",
-                "Ohne Auswahl ist jeder zweite Faktor erlaubt.",
-            ));
-        let title = say("Allow only certain methods", "Nur bestimmte Methoden erlauben");
+            .help(say(msg::app_if_select_none_every));
+        let title = say(msg::app_allow_only_certain_methods);
         Group::new([field]).class("methods").collapsible(title, !stored.is_empty())
     }
 
     fn wording(&self) -> Group<'a> {
-        let say = |english, german| self.language.say(english, german);
+        let say = |text| self.language.say(text);
         let stored = self.record().map(|record| &record.wording);
-        let title = Field::new("title", say("Title", "Titel"), Text)
+        let title = Field::new("title", say(msg::app_title), Text)
             .values(stored.map(|wording| &*wording.title))
-            .help(say(
-                "What users see instead of the name, such as Office VPN",
-                "Was Benutzer statt des Namens sehen, etwa Büro-VPN",
-            ));
-        let instructions = Field::new("instructions", say("Instructions", "Anleitung"), Text)
+            .help(say(msg::app_what_users_see_instead));
+        let instructions = Field::new("instructions", say(msg::app_instructions), Text)
             .values(stored.map(|wording| &*wording.instructions))
-            .help(say(
-                "One sentence in the portal that tells users what to type",
-                "Ein Satz im Portal, der erklärt, was einzugeben ist",
-            ));
+            .help(say(msg::app_one_sentence_in_portal));
         Group::new([title, instructions])
     }
 
     fn further_rules(&self) -> Group<'a> {
-        let (say, record) = (|english, german| self.language.say(english, german), self.record());
-        let prompt = Control::either(
-            say("Typed after the first factor", "Direkt nach dem ersten Faktor"),
-            say("Also in a separate prompt", "Auch in einer eigenen Abfrage"),
-        );
+        let (say, record) = (|text| self.language.say(text), self.record());
+        let prompt =
+            Control::either(say(msg::app_typed_after_first_factor), say(msg::app_also_in_separate_prompt));
         let mut fields = vec![
-            Field::new("otp_prompt", say("One-time password", "Einmalpasswort"), prompt)
+            Field::new("otp_prompt", say(msg::app_one_time_password), prompt)
                 .on(record.is_some_and(|record| record.prompts_for_otp)),
-            Field::new("grace_until", say("Admit unenrolled users until", "Benutzer ohne Token zulassen bis"), Date)
+            Field::new("grace_until", say(msg::app_admit_unenrolled_users_until), Date)
                 .values(record.and_then(|record| record.grace_until).map(format_last_day))
-                .help(say(
-                    "Until the end of this day (UTC), users who never had a second factor need only the first. Leave empty to reject them.",
-                    "Bis zum Ende dieses Tages (UTC) genügt der erste Faktor, wenn jemand noch nie einen zweiten hatte. Leer lassen, um sie abzulehnen.",
-                )),
-            Field::new("replies", say("Reply attributes", "Antwortattribute"), Lines).values(record.map(replies_text)).help(say(
-                "One line per group, such as “admins: Filter-Id=full”. Use * for all users.",
-                "Eine Zeile pro Gruppe, etwa „admins: Filter-Id=full“. * steht für alle Benutzer.",
-            )),
+                .help(say(msg::app_until_end_day_utc)),
+            Field::new("replies", say(msg::app_reply_attributes), Lines)
+                .values(record.map(replies_text))
+                .help(say(msg::app_one_line_per_group)),
         ];
         fields.retain(|field| self.kind() == ApplicationKind::Radius || field.name != "replies");
         Group::new(fields.into_iter().filter(|_| self.kind() != ApplicationKind::Oidc))

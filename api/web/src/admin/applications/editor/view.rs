@@ -1,9 +1,9 @@
 //! Renders the form with its preview.
 
 use maud::{Html, html};
-use tessera_api_http::say;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::applications::ApplicationWarning;
+use tessera_texts::{msg, say};
 
 use super::table::Table;
 use crate::admin::applications::labels::warnings;
@@ -24,30 +24,23 @@ impl EditorPage<'_> {
     pub(super) fn title(&self) -> String {
         let language = self.editor.language;
         match (self.table.stored, self.table.adopted_client) {
-            (Some(entry), _) => say!(language, "Edit {}", "{} bearbeiten", entry.application.name),
+            (Some(entry), _) => say!(language, app_edit_name, name = entry.application.name),
             (None, Some(client)) => {
-                say!(language, "Give {client} its own rules", "Eigene Regeln für {client}")
+                say!(language, app_give_client_own_rules, client)
             }
-            (None, None) => say!(language, "New application", "Neue Anwendung"),
+            (None, None) => say!(language, app_new_application),
         }
     }
 
     pub(super) fn render(&self) -> Html {
         let Self { editor, table, .. } = self;
-        let say = |english, german| editor.language.say(english, german);
+        let say = |text| editor.language.say(text);
         if table.has_rules() && table.realms().next().is_none() {
-            let add =
-                button("main", Section::Resolvers.url(), None, say("Add a resolver", "Resolver hinzufügen"));
+            let add = button("main", Section::Resolvers.url(), None, say(msg::common_add_resolver));
             return Note {
                 tone: Tone::Info,
-                title: say(
-                    "Connect your user directory first",
-                    "Binden Sie zuerst Ihr Benutzerverzeichnis an",
-                ),
-                text: say(
-                    "An application needs a realm with users.",
-                    "Eine Anwendung braucht einen Realm mit Benutzern.",
-                ),
+                title: say(msg::app_connect_user_directory_first),
+                text: say(msg::app_application_needs_realm_with),
                 buttons: Some(add),
             }
             .inline();
@@ -57,7 +50,7 @@ impl EditorPage<'_> {
             None => (LIST_URL.to_owned(), "create"),
         };
         let must_preview = table.adopted_client.is_some() && self.impact.is_none();
-        let save = html! { button.button.main name="action" value="save" { (say("Save", "Speichern")) } };
+        let save = html! { button.button.main name="action" value="save" { (say(msg::common_save)) } };
         let groups = table.groups();
         let content = html! {
             // Pressing Enter in a field activates the form's first button.
@@ -70,7 +63,7 @@ impl EditorPage<'_> {
             div.buttons {
                 @if !must_preview { (save) }
                 @if table.is_connected() {
-                    button.button.main[must_preview] name="action" value="preview" { (say("Show impact", "Auswirkung anzeigen")) }
+                    button.button.main[must_preview] name="action" value="preview" { (say(msg::app_show_impact)) }
                 }
                 (cancel_button(editor.language, &page))
             }

@@ -3,14 +3,13 @@
 use std::net::IpAddr;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_api_http::metrics::drop_reason::DropReason;
-use tessera_api_http::say;
 use tessera_api_ops::applications::OtherCallers;
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::configuration::application::Application;
 use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::time::UnixMillis;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::applications::labels::{badge, enrollment_text, kind_label, rules};
 use crate::admin::applications::{LIST_URL, Statuses, url};
@@ -39,14 +38,13 @@ impl ListPage<'_> {
                 div.head {
                     h1 { (Section::Applications.name(language)) }
                     @if self.may_write {
-                        (button("main", &format!("{LIST_URL}?ask=create"), Some(Icon::Plus), language.say("New application", "Neue Anwendung")))
+                        (button("main", &format!("{LIST_URL}?ask=create"), Some(Icon::Plus), language.say(msg::app_new_application)))
                     }
                 }
                 @if self.list.is_empty() {
                     div.empty {
-                        h2 { (language.say("No applications yet", "Noch keine Anwendungen")) }
-                        p.soft { (language.say("Add your VPN, SSH servers or web app, and choose who may log in there, and how.",
-                            "Fügen Sie VPN, SSH-Server oder Web-App hinzu und legen Sie fest, wer sich dort wie anmelden darf.")) }
+                        h2 { (language.say(msg::app_no_applications_yet)) }
+                        p.soft { (language.say(msg::app_add_vpn_ssh_servers)) }
                     }
                 } @else {
                     section #applications {
@@ -79,13 +77,12 @@ impl ListPage<'_> {
     }
 
     fn other_clients(&self, language: Language) -> Html {
-        let say = |english, german| language.say(english, german);
+        let say = |text| language.say(text);
         html! {
             section.card.question #other-clients {
                 div {
-                    h2 { (say("Rejected callers", "Abgelehnte Clients")) }
-                    p.soft { (say("These belong to no application. Add one for each that you know, or run its command to give it LinOTP’s rules.",
-                        "Sie gehören zu keiner Anwendung. Legen Sie für jeden bekannten Client eine an, oder geben Sie ihm mit dem Befehl die Regeln von LinOTP.")) }
+                    h2 { (say(msg::app_rejected_callers)) }
+                    p.soft { (say(msg::app_these_belong_no_application)) }
                 }
                 (self.callers.render(language, |callers| match callers {
                     Ok(found) => self.caller_table(language, found),
@@ -101,15 +98,15 @@ impl ListPage<'_> {
             section.question #radius {
                 @for (reason, from, at) in &self.dropped {
                     p.problem {
-                        (say!(language, "{node} dropped a RADIUS packet from {from}", "{node} hat ein RADIUS-Paket von {from} verworfen"))
+                        (say!(language, app_node_dropped_radius_packet, node, from))
                         " (" ((self.localize)(*at).render_long(language)) "): " (reason.message(language)) "."
                     }
                 }
                 p.soft.small {
-                    @if self.listeners.is_empty() { (say!(language, "RADIUS is not enabled on {node}.", "RADIUS ist auf {node} nicht aktiviert.")) }
-                    @else { (say!(language, "{node} listens for RADIUS on {0}.", "{node} empfängt RADIUS auf {0}.", self.listeners.join(", "))) }
+                    @if self.listeners.is_empty() { (say!(language, app_radius_not_enabled_on_node, node)) }
+                    @else { (say!(language, app_node_listens_for_radius, node, listeners = self.listeners.join(", "))) }
                     @if self.may_write {
-                        " " a href={ (LIST_URL) "?ask=client" } { (language.say("New RADIUS client with LinOTP’s rules…", "Neuer RADIUS-Client mit den Regeln von LinOTP…")) }
+                        " " a href={ (LIST_URL) "?ask=client" } { (language.say(msg::app_new_radius_client_with)) }
                     }
                 }
             }
@@ -117,13 +114,13 @@ impl ListPage<'_> {
     }
 
     fn caller_table(&self, language: Language, found: &OtherCallers) -> Html {
-        let say = |english, german| language.say(english, german);
+        let say = |text| language.say(text);
         html! {
             @if found.callers.is_empty() {
-                p.soft { (say("No such logins in the last 7 days.", "Keine solchen Anmeldungen in den letzten 7 Tagen.")) }
+                p.soft { (say(msg::app_no_such_logins_in)) }
             } @else {
                 table.table {
-                    thead { tr { th { (say("Last seen", "Zuletzt")) } th { "Client" } th.end { (say("Requests in 7 days", "Anfragen in 7 Tagen")) } } }
+                    thead { tr { th { (say(msg::app_last_seen)) } th { "Client" } th.end { (say(msg::app_requests_in_7_days)) } } }
                     tbody {
                         @for caller in &found.callers {
                             tr {
@@ -135,7 +132,7 @@ impl ListPage<'_> {
                     }
                 }
             }
-            @if found.is_truncated { p.soft { (say("There are more clients in the audit log.", "Weitere Clients stehen im Audit-Log.")) } }
+            @if found.is_truncated { p.soft { (say(msg::app_there_more_clients_in)) } }
         }
     }
 }

@@ -33,7 +33,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     if action == Some("save") {
         ctx.require_permission("system/write")?;
         let parts = fields.iter().zip(MailPart::ALL);
-        let changes = parts.filter_map(|(field, part)| field.change(template.default_text(part))).collect();
+        let changes = parts.filter_map(|(field, part)| field.change(&template.default_text(part))).collect();
         if save(&call, changes, &mut fields).await? {
             return Ok(Flash::new("save", title).redirect_to(&call, &mail_url(kind)));
         }

@@ -1,10 +1,9 @@
 //! Renders an email template's form next to its preview.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::message::template::Mail;
 use tessera_core::settings::branding::mail::{MailKind, TemplateError};
+use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::branding::setting_field::SettingField;
 use crate::admin::settings::view::Tab;
@@ -12,18 +11,18 @@ use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::{field, hidden_input};
 
 /// Each placeholder with its English and German description.
-const PLACEHOLDERS: [(&str, &str, &str); 11] = [
-    ("link", "Enrollment link (required)", "Einrichtungslink (erforderlich)"),
-    ("validity", "Time until the link expires", "Restliche Gültigkeit des Links"),
-    ("event", "Description of the change", "Beschreibung der Änderung"),
-    ("organization", "Organization name", "Name der Organisation"),
-    ("name", "Full name", "Vollständiger Name"),
-    ("givenname", "First name", "Vorname"),
-    ("username", "Username", "Benutzername"),
-    ("realm", "Realm", "Realm"),
-    ("serial", "Token serial", "Seriennummer des Tokens"),
-    ("client", "IP address or origin of the change", "IP-Adresse oder Urheber der Änderung"),
-    ("time", "Time of the change", "Zeitpunkt der Änderung"),
+const PLACEHOLDERS: [(&str, Label); 11] = [
+    ("link", msg::branding_enrollment_link_required),
+    ("validity", msg::branding_time_until_link_expires),
+    ("event", msg::branding_description_change),
+    ("organization", msg::common_organization_name),
+    ("name", msg::branding_full_name),
+    ("givenname", msg::branding_first_name),
+    ("username", msg::common_username),
+    ("realm", msg::common_realm),
+    ("serial", msg::branding_token_serial),
+    ("client", msg::branding_ip_address_or_origin),
+    ("time", msg::branding_time_change),
 ];
 
 pub(crate) fn mail_url(kind: MailKind) -> String {
@@ -32,34 +31,22 @@ pub(crate) fn mail_url(kind: MailKind) -> String {
 
 pub(crate) const fn mail_name(language: Language, kind: MailKind) -> &'static str {
     match kind {
-        MailKind::Invitation => language.say("Invitation", "Einladung"),
-        MailKind::Reminder => language.say("Reminder", "Erinnerung"),
-        MailKind::Notice => language.say("Security notice", "Sicherheitshinweis"),
+        MailKind::Invitation => language.say(msg::branding_invitation),
+        MailKind::Reminder => language.say(msg::branding_reminder),
+        MailKind::Notice => language.say(msg::common_security_notice),
     }
 }
 
 pub(super) fn template_problem(language: Language, error: &TemplateError) -> String {
     match error {
         TemplateError::TooLong(limit) => {
-            say!(language, "Use at most {limit} characters.", "Verwenden Sie höchstens {limit} Zeichen.")
+            say!(language, branding_use_at_most_limit, limit)
         }
         TemplateError::UnknownPlaceholder(name) => {
-            say!(
-                language,
-                "{name} is not a valid placeholder for this email.",
-                "{name} ist kein Platzhalter dieser E-Mail."
-            )
+            say!(language, branding_name_not_valid_placeholder, name)
         }
-        TemplateError::MissingLink => say!(
-            language,
-            "Include ${{link}}, with a space or line break on both sides.",
-            "Fügen Sie ${{link}} ein, mit Leerzeichen oder Zeilenumbruch davor und danach."
-        ),
-        TemplateError::LinkInSubject => say!(
-            language,
-            "Remove ${{link}} from the subject, because mail servers log subjects.",
-            "Entfernen Sie ${{link}}, denn Mailserver protokollieren den Betreff."
-        ),
+        TemplateError::MissingLink => say!(language, branding_include_link_with_space),
+        TemplateError::LinkInSubject => say!(language, branding_remove_link_from_subject),
     }
 }
 
@@ -85,19 +72,19 @@ impl MailPage<'_> {
                 div.halves {
                     (self.form(language))
                     section.question {
-                        h2 { (language.say("Preview", "Vorschau")) }
+                        h2 { (language.say(msg::common_preview)) }
                         div.card.mail #preview {
                             @if let Some(mail) = &self.preview {
                                 h3 { (mail.subject.expose()) }
                                 p { (mail.body.expose()) }
                             } @else {
-                                p.soft { (language.say("Fix the marked fields.", "Korrigieren Sie die markierten Felder.")) }
+                                p.soft { (language.say(msg::branding_fix_marked_fields)) }
                             }
                         }
-                        h2 { (language.say("Placeholders", "Platzhalter")) }
+                        h2 { (language.say(msg::branding_placeholders)) }
                         dl.facts {
-                            @for (name, english, german) in placeholders {
-                                dt.code { "${" (name) "}" } dd { (language.say(english, german)) }
+                            @for (name, text) in placeholders {
+                                dt.code { "${" (name) "}" } dd { (language.say(*text)) }
                             }
                         }
                     }
@@ -121,13 +108,13 @@ impl MailPage<'_> {
             form method="post" action=(mail_url(self.kind)) data-draft="preview subject-problem body-problem" {
                 (hidden_input("csrf_token", self.csrf))
                 fieldset.question disabled[!self.may_write] {
-                    (field(&subject.key, language.say("Subject", "Betreff"), "", None, &subject_input))
-                    (field(&body.key, language.say("Body", "Text"), language.say("Sent as plain text.", "Wird als reiner Text gesendet."), None, &body_input))
+                    (field(&subject.key, language.say(msg::common_subject), "", None, &subject_input))
+                    (field(&body.key, language.say(msg::common_body), language.say(msg::branding_sent_as_plain_text), None, &body_input))
                     @if self.may_write {
                         div.buttons {
-                            button.button.main name="action" value="save" { (language.say("Save", "Speichern")) }
-                            noscript { button.button { (language.say("Update preview", "Vorschau aktualisieren")) } }
-                            button.button name="action" value="default" { (language.say("Load default text", "Standardtext laden")) }
+                            button.button.main name="action" value="save" { (language.say(msg::common_save)) }
+                            noscript { button.button { (language.say(msg::branding_update_preview)) } }
+                            button.button name="action" value="default" { (language.say(msg::branding_load_default_text)) }
                         }
                     }
                 }

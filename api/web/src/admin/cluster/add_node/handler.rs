@@ -5,6 +5,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::cluster::node_registry::InviteNode;
 use tessera_core::record::NodeEntry;
+use tessera_texts::msg;
 
 use super::view::{HostForm, JoinStatus, NewNode, Progress};
 use crate::admin::cluster::nodes::handler::ClusterView;
@@ -21,7 +22,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     if let Some(node) = call.params.number("node")? {
         let cluster_view = ClusterView::fetch(&call.shared.node).await;
         let progress = Progress { node, stage: join_status(&call, &ctx, &cluster_view, node) };
-        let title = ctx.language.say("New node", "Neuer Knoten");
+        let title = ctx.language.say(msg::cluster_new_node);
         return Ok(ctx.page(title, &progress.render(ctx.language, &ctx.csrf), None));
     }
     host_form(&call, &ctx, None)
@@ -32,10 +33,7 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Cluster).await?;
     let host = call.params.text("host").unwrap_or_default().trim().to_owned();
     if !is_valid_host(&host) {
-        let problem = ctx.language.say(
-            "Enter a valid hostname or IP address.",
-            "Geben Sie einen gültigen Hostnamen oder eine IP-Adresse ein.",
-        );
+        let problem = ctx.language.say(msg::cluster_enter_valid_hostname_or);
         return host_form(&call, &ctx, Some(problem));
     }
     let invitation = match call
@@ -68,7 +66,7 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
         is_https: config.http.tls.is_some(),
         has_secure_cookies: config.session.cookie_secure,
     };
-    let title = ctx.language.say("Add a node", "Knoten hinzufügen");
+    let title = ctx.language.say(msg::cluster_add_node);
     Ok(ctx.page(title, &new.render(ctx.language, &ctx.csrf), None))
 }
 

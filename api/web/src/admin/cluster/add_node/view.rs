@@ -1,8 +1,7 @@
 //! Renders the hostname form, setup commands and join progress for a new node.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::cluster::nodes::view::{JoiningNode, Stage};
 use crate::admin::cluster::page::PAGE;
@@ -20,17 +19,14 @@ pub(crate) struct HostForm<'a> {
 impl HostForm<'_> {
     pub(crate) fn title(&self, language: Language) -> String {
         match self.replaces {
-            Some(old) => say!(language, "Replace node {old}", "Knoten {old} ersetzen"),
-            None => language.say("Add a node", "Knoten hinzufügen").to_owned(),
+            Some(old) => say!(language, cluster_replace_node_old, old),
+            None => language.say(msg::cluster_add_node).to_owned(),
         }
     }
 
     pub(crate) fn render(&self, language: Language) -> Html {
-        let label = language.say("Hostname or IP address", "Hostname oder IP-Adresse");
-        let help = language.say(
-            "The address that other nodes use to reach the new node, such as otp4.example.com",
-            "Die Adresse, unter der die anderen Knoten den neuen erreichen, etwa otp4.example.com",
-        );
+        let label = language.say(msg::cluster_hostname_or_ip_address);
+        let help = language.say(msg::cluster_address_other_nodes_use);
         let input = html! {
             input.input name="host" id="host" value=(self.host) required autofocus autocomplete="off" autocapitalize="none" spellcheck="false"
                 aria-describedby="host-help";
@@ -39,7 +35,7 @@ impl HostForm<'_> {
             @if let Some(old) = self.replaces { (hidden_input("replaces", &old.to_string())) }
             (field("host", label, help, self.problem, &input))
             div.buttons {
-                button.button.main { (language.say("Show commands", "Befehle anzeigen")) }
+                button.button.main { (language.say(msg::cluster_show_commands)) }
                 (cancel_button(language, PAGE))
             }
         };
@@ -48,17 +44,13 @@ impl HostForm<'_> {
                 header.head { h1 { (self.title(language)) } }
                 p.soft.measure {
                     @if let Some(old) = self.replaces {
-                        (say!(language, "Node {old} is removed permanently once the new node is in sync. ",
-                            "Knoten {old} wird endgültig entfernt, sobald der neue Knoten synchron ist. "))
+                        (say!(language, cluster_node_old_removed_permanently, old))
                     }
-                    (language.say("The next page shows the commands to run. Tessera must be installed on the new host, with an empty data directory.",
-                        "Die nächste Seite zeigt die nötigen Befehle. Auf dem neuen Host muss Tessera installiert \
-                         und das Datenverzeichnis leer sein."))
+                    (language.say(msg::cluster_next_page_shows_commands))
                 }
                 (Form { action: "/manage/cluster/token", csrf: self.csrf }.wrap("question narrow-form", &form))
                 p.soft.measure {
-                    (language.say("If you created the cluster with “tessera setup”, run this on a node instead: ",
-                        "Wenn Sie den Cluster mit „tessera setup“ erstellt haben, führen Sie stattdessen auf einem Knoten aus: "))
+                    (language.say(msg::cluster_if_created_cluster_with))
                     code { "tessera setup token" @if let Some(old) = self.replaces { " --replace " (old) } }
                 }
             }
@@ -141,16 +133,8 @@ impl NewNode<'_> {
         let joining =
             JoiningNode { node: self.node, stage: Stage::Invited(self.expires_at.clone()), may_change: true };
         let files = match self.is_https {
-            true => language.say(
-                "Use the same cluster.key and ca.pem as on the other nodes. https.pem and https-key.pem are the new \
-                 node’s HTTPS certificate and key.",
-                "cluster.key und ca.pem sind dieselben wie auf den anderen Knoten. https.pem und https-key.pem sind \
-                 HTTPS-Zertifikat und Schlüssel des neuen Knotens.",
-            ),
-            false => language.say(
-                "Use the same cluster.key and ca.pem as on the other nodes.",
-                "cluster.key und ca.pem sind dieselben wie auf den anderen Knoten.",
-            ),
+            true => language.say(msg::cluster_use_same_cluster_key),
+            false => language.say(msg::cluster_use_same_cluster_key_and),
         };
         let step = |title: &str, text: &str, command: &str| {
             html! {
@@ -163,24 +147,23 @@ impl NewNode<'_> {
         };
         html! {
             div.work.person {
-                header.head { h1 { (say!(language, "Add node {0}", "Knoten {0} hinzufügen", self.node)) } }
+                header.head { h1 { (say!(language, cluster_add_node_node, node = self.node)) } }
                 (Progress { node: self.node, stage: JoinStatus::Joining(joining) }.fragment(language, csrf))
                 ol.steps {
                     (step(
-                        language.say("On the host with ca-key.pem: create the node certificate", "Auf dem Host mit ca-key.pem: Zertifikat erstellen"),
+                        language.say(msg::cluster_on_host_with_ca),
                         "",
                         &self.certificate_command(),
                     ))
-                    (step(language.say("Copy the files to the new host", "Dateien auf den neuen Host kopieren"), files, &self.copy_command()))
+                    (step(language.say(msg::cluster_copy_files_new_host), files, &self.copy_command()))
                     (step(
-                        language.say("On the new host: write the configuration", "Auf dem neuen Host: Konfiguration anlegen"),
-                        language.say("Add any other settings from node.toml on the existing nodes.",
-                            "Übernehmen Sie weitere Einstellungen aus der node.toml der anderen Knoten."),
+                        language.say(msg::cluster_on_new_host_write),
+                        language.say(msg::cluster_add_any_other_settings),
                         &format!("cat > /etc/tessera/node.toml <<'END'\n{}END", self.configuration()),
                     ))
                     (step(
-                        language.say("On the new host: start Tessera and join the cluster", "Auf dem neuen Host: Tessera starten und dem Cluster beitreten"),
-                        language.say("The join token is single-use and will not be shown again.", "Das Einmal-Token wird nicht erneut angezeigt."),
+                        language.say(msg::cluster_on_new_host_start),
+                        language.say(msg::cluster_join_token_single_use),
                         &self.start_commands(),
                     ))
                 }
@@ -208,7 +191,7 @@ impl Progress {
     pub(crate) fn render(&self, language: Language, csrf: &str) -> Html {
         html! {
             div.work.person {
-                header.head { h1 { (say!(language, "Node {0}", "Knoten {0}", self.node)) } }
+                header.head { h1 { (say!(language, cluster_node_node, node = self.node)) } }
                 (self.fragment(language, csrf))
             }
         }
@@ -217,7 +200,7 @@ impl Progress {
     /// Renders the HTML fragment that the page's script polls until the join attempt ends.
     fn fragment(&self, language: Language, csrf: &str) -> Html {
         let node = self.node;
-        let back = || html! { (button("main", PAGE, None, language.say("Back to cluster", "Zum Cluster"))) };
+        let back = || html! { (button("main", PAGE, None, language.say(msg::cluster_back_cluster))) };
         let address = format!("/manage/cluster/add?node={node}");
         let is_pending = matches!(self.stage, JoinStatus::Joining(_));
         html! {
@@ -226,21 +209,19 @@ impl Progress {
                     JoinStatus::Joining(joining) => (joining.card(language, csrf)),
                     JoinStatus::Joined(tolerated) => (Note {
                         tone: Tone::Success,
-                        title: &say!(language, "Node {node} has joined as a voter", "Knoten {node} ist dem Cluster beigetreten"),
+                        title: &say!(language, cluster_node_node_joined_as, node),
                         text: &match tolerated {
-                            None => language.say("The cluster has no quorum at the moment.", "Der Cluster hat zurzeit kein Quorum.").to_owned(),
-                            Some(0) => language.say("The cluster needs three nodes to tolerate a failure.", "Der Cluster braucht drei Knoten, um einen Ausfall zu verkraften.").to_owned(),
-                            Some(1) => language.say("The cluster now tolerates 1 failure.", "Der Cluster verkraftet jetzt 1 Ausfall.").to_owned(),
-                            Some(tolerated) => say!(language, "The cluster now tolerates {tolerated} failures.", "Der Cluster verkraftet jetzt {tolerated} Ausfälle."),
+                            None => language.say(msg::cluster_cluster_no_quorum_at).to_owned(),
+                            Some(0) => language.say(msg::cluster_cluster_needs_three_nodes).to_owned(),
+                            Some(1) => language.say(msg::cluster_cluster_now_tolerates_1).to_owned(),
+                            Some(tolerated) => say!(language, cluster_cluster_now_tolerates_tolerated, tolerated),
                         },
                         buttons: Some(back()),
                     }.banner()),
                     JoinStatus::Aborted => (Note {
                         tone: Tone::Info,
-                        title: &say!(language, "Node {node} did not join", "Knoten {node} ist nicht beigetreten"),
-                        text: language.say("The join was cancelled, the node was removed, or its join token expired. If you add the node again, it gets a new ID.",
-                            "Der Beitritt wurde abgebrochen, der Knoten entfernt oder sein Token ist abgelaufen. \
-                             Wenn Sie ihn erneut hinzufügen, erhält er eine neue ID."),
+                        title: &say!(language, cluster_node_node_did_not, node),
+                        text: language.say(msg::cluster_join_cancelled_node_removed),
                         buttons: Some(back()),
                     }.banner()),
                 }

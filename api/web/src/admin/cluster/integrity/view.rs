@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::cluster::page::{ClusterPermissions, PAGE};
 use crate::components::status::StatusStyle;
@@ -45,36 +44,35 @@ impl IntegrityPanel {
     pub(crate) fn render(&self, language: Language, permissions: ClusterPermissions, csrf: &str) -> Html {
         html! {
             section {
-                div.head { h2 { (language.say("Data integrity", "Integrität")) } }
+                div.head { h2 { (language.say(msg::cluster_data_integrity)) } }
                 dl.facts {
-                    dt { (language.say("Data consistent", "Daten konsistent")) }
+                    dt { (language.say(msg::cluster_data_consistent)) }
                     dd {
                         (self.consistency.render(language))
                         @if permissions.maintenance && self.consistency != StateComparison::SingleNode {
                             (Form { action: "/manage/cluster/compare", csrf }
-                                .wrap("act", &html! { button.plain { (language.say("Compare now", "Jetzt vergleichen")) } }))
+                                .wrap("act", &html! { button.plain { (language.say(msg::cluster_compare_now)) } }))
                         }
                     }
-                    dt { (language.say("Last backup", "Letzte Sicherung")) }
+                    dt { (language.say(msg::cluster_last_backup)) }
                     dd {
                         @match &self.last_backup {
                             Some(when) => (when.render_long(language)),
-                            None => (StatusStyle::Warn.badge(&language.say("none recorded", "keine bekannt"))),
+                            None => (StatusStyle::Warn.badge(&language.say(msg::cluster_none_recorded))),
                         }
                     }
-                    dt { (language.say("Cluster key", "Cluster-Schlüssel")) }
+                    dt { (language.say(msg::cluster_cluster_key)) }
                     dd {
-                        @if let Some(key) = self.key { (say!(language, "key {key}", "Nummer {key}")) }
-                        @if permissions.keys { a.act href="/manage/cluster/keys" { (language.say("Rotate key…", "Schlüssel wechseln…")) } }
+                        @if let Some(key) = self.key { (say!(language, cluster_key_key, key)) }
+                        @if permissions.keys { a.act href="/manage/cluster/keys" { (language.say(msg::cluster_rotate_key)) } }
                     }
-                    dt { (language.say("Audit log", "Audit-Log")) }
+                    dt { (language.say(msg::common_audit_log)) }
                     dd {
                         @for (first, last) in &self.audit_gaps {
-                            div { (StatusStyle::Warn.badge(&say!(language, "entries {0} to {1} are lost", "Einträge {0} bis {1} sind verloren",
-                                language.number(*first), language.number(*last)))) }
+                            div { (StatusStyle::Warn.badge(&say!(language, cluster_entries_count_last_lost, count = *first, last = *last))) }
                         }
                         @if !self.audit_gaps.is_empty() && !matches!(self.audit_log, AuditIntegrity::Broken(_)) {
-                            (language.say("otherwise ", "ansonsten "))
+                            (language.say(msg::cluster_otherwise))
                         }
                         (self.audit_log.render(language))
                     }
@@ -88,19 +86,14 @@ impl StateComparison {
     fn render(self, language: Language) -> Html {
         match self {
             Self::SingleNode => {
-                html! { (language.say("there is only one node", "es gibt nur einen Knoten")) }
+                html! { (language.say(msg::cluster_there_only_one_node)) }
             }
-            Self::Unknown => html! { (language.say("not compared yet", "noch nicht verglichen")) },
+            Self::Unknown => html! { (language.say(msg::cluster_not_compared_yet)) },
             Self::Consistent(interval) => {
                 let minutes = interval.as_secs().div_ceil(60);
-                html! {
-                    (match minutes {
-                        0 | 1 => language.say("yes, compared every minute", "ja, minütlich geprüft").to_owned(),
-                        _ => say!(language, "yes, compared every {minutes} minutes", "ja, alle {minutes} Minuten verglichen"),
-                    })
-                }
+                html! { (say!(language, cluster_yes_compared_every_count, count = minutes.max(1))) }
             }
-            Self::Diverged => StatusStyle::Error.badge(&language.say("no", "nein")),
+            Self::Diverged => StatusStyle::Error.badge(&language.say(msg::common_no)),
         }
     }
 }
@@ -112,18 +105,17 @@ impl AuditIntegrity {
             |from: u64, text: &str| html! { a.act href={ "/manage/cluster?check=" (from) } { (text) } };
         match self {
             Self::Complete(last) => html! {
-                (say!(language, "complete up to entry {0}", "vollständig bis Eintrag {0}", row(*last)))
-                (check(1, language.say("Verify all entries", "Alle Einträge prüfen")))
+                (say!(language, cluster_complete_up_entry_last, last = row(*last)))
+                (check(1, language.say(msg::cluster_verify_all_entries)))
             },
             Self::Checked { row: last, is_newest } => html! {
-                (say!(language, "verified up to entry {0}", "geprüft bis Eintrag {0}", row(*last)))
-                @if !is_newest { (check(last.saturating_add(1), language.say("Continue", "Weiter"))) }
+                (say!(language, cluster_verified_up_entry_last, last = row(*last)))
+                @if !is_newest { (check(last.saturating_add(1), language.say(msg::common_continue))) }
             },
             Self::Broken(first) => StatusStyle::Error.badge(&say!(
                 language,
-                "entry {0} was modified or is missing",
-                "Eintrag {0} wurde verändert oder fehlt",
-                row(*first)
+                cluster_entry_first_modified_or,
+                first = row(*first)
             )),
         }
     }
@@ -148,13 +140,13 @@ impl Load {
             |time: Option<Duration>| time.map_or("–".to_owned(), |time| format_latency(language, time));
         html! {
             section #load data-again=(PAGE) {
-                div.head { h2 { (language.say("Load", "Last")) } }
+                div.head { h2 { (language.say(msg::cluster_load)) } }
                 dl.facts {
-                    dt { (language.say("Logins", "Anmeldungen")) } dd { (self.login_rate_text(language)) }
-                    dt { (language.say("Latency (p50)", "Latenz (p50)")) } dd { (time(self.p50)) }
-                    dt { (language.say("Latency (p99)", "Latenz (p99)")) } dd { (time(self.p99)) }
-                    dt { (language.say("Queued messages", "Wartende Nachrichten")) }
-                    dd { @if self.queued_messages == 0 { (language.say("none", "keine")) } @else { (language.number(self.queued_messages)) } }
+                    dt { (language.say(msg::common_logins)) } dd { (self.login_rate_text(language)) }
+                    dt { (language.say(msg::cluster_latency_p50)) } dd { (time(self.p50)) }
+                    dt { (language.say(msg::cluster_latency_p99)) } dd { (time(self.p99)) }
+                    dt { (language.say(msg::cluster_queued_messages)) }
+                    dd { @if self.queued_messages == 0 { (language.say(msg::cluster_none)) } @else { (language.number(self.queued_messages)) } }
                 }
                 p.soft.small { (self.measurement_scope_text(language)) }
             }
@@ -163,31 +155,18 @@ impl Load {
 
     fn login_rate_text(&self, language: Language) -> String {
         match self.per_minute {
-            0 => language.say("less than 1 per minute", "weniger als eine pro Minute").to_owned(),
-            few @ 1..=119 => say!(language, "{few} per minute", "{few} pro Minute"),
-            many => say!(language, "{0} per second", "{0} pro Sekunde", language.number(many / 60)),
+            0 => language.say(msg::cluster_less_than_1_per).to_owned(),
+            few @ 1..=119 => say!(language, cluster_few_per_minute, few),
+            many => say!(language, cluster_count_per_second, count = many / 60),
         }
     }
 
     fn measurement_scope_text(&self, language: Language) -> String {
         let node = self.node;
         match self.window.map(|time| time.as_secs()) {
-            None => say!(
-                language,
-                "Logins on node {node} only, since startup.",
-                "Anmeldungen nur an Knoten {node}, seit dem letzten Start."
-            ),
-            Some(seconds @ ..=119) => say!(
-                language,
-                "Logins on node {node} only, in the last {seconds} seconds.",
-                "Anmeldungen nur an Knoten {node}, in den letzten {seconds} Sekunden."
-            ),
-            Some(seconds) => say!(
-                language,
-                "Logins on node {node} only, in the last {0} minutes.",
-                "Anmeldungen nur an Knoten {node}, in den letzten {0} Minuten.",
-                language.number(seconds / 60)
-            ),
+            None => say!(language, cluster_logins_on_node_node, node),
+            Some(seconds @ ..=119) => say!(language, cluster_logins_on_node_node_only, node, seconds),
+            Some(seconds) => say!(language, cluster_logins_on_node_node_only_in, node, count = seconds / 60),
         }
     }
 }
@@ -197,7 +176,7 @@ fn format_latency(language: Language, time: Duration) -> String {
     let micros = time.as_micros();
     match (micros / 1_000_000, micros / 1000, micros % 1000 / 100) {
         (0, whole, 0) => format!("{whole} ms"),
-        (0, whole, tenths) => say!(language, "{whole}.{tenths} ms", "{whole},{tenths} ms"),
+        (0, whole, tenths) => say!(language, cluster_whole_tenths_ms, whole, tenths),
         (seconds, ..) => format!("{seconds} s"),
     }
 }
@@ -209,8 +188,8 @@ mod tests {
     #[test]
     fn formats_latencies() {
         for (micros, expected) in [(500, "0.5 ms"), (7500, "7.5 ms"), (20_000, "20 ms"), (5_000_000, "5 s")] {
-            assert_eq!(format_latency(Language::English, Duration::from_micros(micros)), expected);
+            assert_eq!(format_latency(Language::En, Duration::from_micros(micros)), expected);
         }
-        assert_eq!(format_latency(Language::German, Duration::from_micros(7500)), "7,5 ms");
+        assert_eq!(format_latency(Language::De, Duration::from_micros(7500)), "7,5 ms");
     }
 }

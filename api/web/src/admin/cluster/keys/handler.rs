@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_http::say;
 use tessera_api_ops::cluster::rotate_key;
 use tessera_core::secret::KeyId;
 use tessera_node::KeyStatus;
+use tessera_texts::{msg, say};
 
 use super::view::{ClusterKeysPage, RotationStep};
 use crate::admin::context::AdminContext;
@@ -26,7 +26,7 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/keys/rotate");
     match rotate_key(&call).await {
         Ok((_, KeyId(key))) => {
-            let target = say!(call.page_request.language, "Key {key}", "Schlüssel {key}");
+            let target = say!(call.page_request.language, cluster_key_key_label, key);
             Ok(Flash::new("switch", &target).redirect_to(&call, "/manage/cluster/keys"))
         }
         Err(failure) => render_page(&call, Some(&form_problem(failure)?)).await,
@@ -37,7 +37,7 @@ async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failur
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let status = call.shared.node.key_status().await?;
     let content = ClusterKeysPage { status: &status, next: next_step(&status), problem, csrf: &ctx.csrf };
-    let title = ctx.language.say("Cluster key", "Cluster-Schlüssel");
+    let title = ctx.language.say(msg::cluster_cluster_key);
     Ok(ctx.page_with_flash(call, title, &content.render(ctx.language)))
 }
 

@@ -1,11 +1,10 @@
 //! Renders the cluster keys and the next rotation step.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::cluster::{known_keys, node_list};
 use tessera_core::secret::KeyId;
 use tessera_node::KeyStatus;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::cluster::page::PAGE;
 use crate::components::form::alert;
@@ -42,17 +41,11 @@ impl ClusterKeysPage<'_> {
         html! {
             div.work.person {
                 header.head {
-                    h1 { (language.say("Cluster key", "Cluster-Schlüssel")) }
-                    a.button href=(PAGE) { (language.say("Back to cluster", "Zum Cluster")) }
+                    h1 { (language.say(msg::cluster_cluster_key)) }
+                    a.button href=(PAGE) { (language.say(msg::cluster_back_cluster)) }
                 }
                 p.soft.measure {
-                    (language.say(
-                        "This key encrypts all secrets. Rotate it when someone with access to the key file leaves, \
-                         or if it may have been compromised. Logins continue during rotation.",
-                        "Mit diesem Schlüssel sind alle geheimen Daten verschlüsselt. Wechseln Sie ihn, wenn jemand \
-                         mit Zugriff auf die Datei ausscheidet oder er kompromittiert sein könnte. Anmeldungen sind \
-                         währenddessen weiter möglich.",
-                    ))
+                    (language.say(msg::cluster_key_encrypts_all_secrets))
                 }
                 (alert(self.problem))
                 div.person #keys data-again="/manage/cluster/keys" {
@@ -71,11 +64,21 @@ impl ClusterKeysPage<'_> {
             RotationStep::Copy { .. } | RotationStep::Switch(_) | RotationStep::Wait(_) => None,
         };
         let buttons = match &self.next {
-            RotationStep::Switch(key) => Some(Form { action: "/manage/cluster/keys/rotate", csrf: self.csrf }.wrap("", &html! {
-                (hidden_input("key", &key.to_string()))
-                button.button.main { (say!(language, "Activate key {key}", "Schlüssel {key} aktivieren")) }
-            })),
-            RotationStep::Add | RotationStep::Copy { .. } | RotationStep::Wait(_) | RotationStep::Remove(_) => command.map(|command| html! { pre.command tabindex="0" { code { (command) } } }),
+            RotationStep::Switch(key) => {
+                Some(Form { action: "/manage/cluster/keys/rotate", csrf: self.csrf }.wrap(
+                    "",
+                    &html! {
+                        (hidden_input("key", &key.to_string()))
+                        button.button.main { (say!(language, cluster_activate_key_key, key)) }
+                    },
+                ))
+            }
+            RotationStep::Add
+            | RotationStep::Copy { .. }
+            | RotationStep::Wait(_)
+            | RotationStep::Remove(_) => {
+                command.map(|command| html! { pre.command tabindex="0" { code { (command) } } })
+            }
         };
         Note { tone, title: &title, text: &text, buttons }.banner()
     }
@@ -85,55 +88,46 @@ impl ClusterKeysPage<'_> {
         match &self.next {
             RotationStep::Add => (
                 Tone::Success,
-                say!(language, "Key {current} is active", "Schlüssel {current} ist aktiv"),
-                language.say(
-                    "To rotate it, add a key to the key file on one host and copy the file to every node. The nodes \
-                     reload it automatically, and this page then shows the next step.",
-                    "Zum Wechseln fügen Sie der Datei auf einem Host einen Schlüssel hinzu und kopieren sie auf \
-                     jeden Knoten. Die Knoten laden sie automatisch, und diese Seite zeigt den nächsten Schritt.",
-                ).to_owned(),
+                say!(language, cluster_key_current_active, current),
+                language.say(msg::cluster_rotate_add_key_key).to_owned(),
             ),
             RotationStep::Copy { key, nodes_missing_key: missing, unreachable } => {
                 let missing_note = match missing.is_empty() {
                     true => String::new(),
-                    false => say!(language, "Copy cluster.key to {0}. ", "Kopieren Sie cluster.key auf {0}. ", node_list(language, missing)),
+                    false => say!(
+                        language,
+                        cluster_copy_cluster_key_missing,
+                        missing = node_list(language, missing)
+                    ),
                 };
                 let unreachable_note = match unreachable.is_empty() {
                     true => String::new(),
-                    false => say!(language, "Start {0}. ", "Starten Sie {0}. ", node_list(language, unreachable)),
+                    false => say!(
+                        language,
+                        cluster_start_unreachable,
+                        unreachable = node_list(language, unreachable)
+                    ),
                 };
                 (
                     Tone::Warn,
-                    say!(language, "Not every node has key {key} yet", "Noch nicht jeder Knoten hat Schlüssel {key}"),
+                    say!(language, cluster_not_every_node_key, key),
                     format!("{missing_note}{unreachable_note}"),
                 )
             }
             RotationStep::Switch(key) => (
                 Tone::Info,
-                say!(language, "Every node has key {key}", "Jeder Knoten hat Schlüssel {key}"),
-                say!(
-                    language,
-                    "After you switch, key {current} is no longer used for encryption. Existing secrets are \
-                     re-encrypted automatically.",
-                    "Nach dem Wechsel wird nichts mehr mit Schlüssel {current} verschlüsselt. Vorhandene Secrets \
-                     werden automatisch neu verschlüsselt."
-                ),
+                say!(language, cluster_every_node_key_key, key),
+                say!(language, cluster_after_switch_key_current, current),
             ),
             RotationStep::Wait(left) => (
                 Tone::Info,
-                say!(language, "{0} secrets left to re-encrypt", "Noch {0} Secrets neu zu verschlüsseln", language.number(*left)),
-                language.say("This runs in the background. You can leave this page.", "Der Vorgang läuft im Hintergrund. Sie können diese Seite verlassen.").to_owned(),
+                say!(language, cluster_count_secrets_left_re, count = *left),
+                language.say(msg::cluster_runs_in_background_can).to_owned(),
             ),
             RotationStep::Remove(old_key) => (
                 Tone::Success,
-                say!(language, "Key {current} is active", "Schlüssel {current} ist aktiv"),
-                say!(
-                    language,
-                    "Key {old_key} is no longer needed. Remove it from the key file and copy the file to every node. \
-                     Keep a copy of the key for as long as you keep older backups.",
-                    "Schlüssel {old_key} wird nicht mehr gebraucht. Entfernen Sie ihn aus der Datei, und kopieren Sie die Datei auf jeden Knoten. \
-                     Bewahren Sie den Schlüssel auf, solange Sie ältere Sicherungen aufbewahren."
-                ),
+                say!(language, cluster_key_current_active, current),
+                say!(language, cluster_key_old_key_no, old_key),
             ),
         }
     }
@@ -143,10 +137,10 @@ impl ClusterKeysPage<'_> {
             table.table.keys {
                 thead {
                     tr {
-                        th { (language.say("Key", "Schlüssel")) }
-                        th { (language.say("Present on", "Vorhanden auf")) }
-                        th { (language.say("Check value", "Prüfwert")) }
-                        th.end { (language.say("Secrets", "Secrets")) }
+                        th { (language.say(msg::cluster_key)) }
+                        th { (language.say(msg::cluster_present_on)) }
+                        th { (language.say(msg::cluster_check_value)) }
+                        th.end { (language.say(msg::cluster_secrets)) }
                         th.end { "PINs" }
                     }
                 }
@@ -164,8 +158,8 @@ impl ClusterKeysPage<'_> {
         html! {
             tr {
                 td {
-                    b { (say!(language, "Key {0}", "Schlüssel {0}", key.0)) }
-                    @if *current == Some(key) { " " span.soft { (language.say("active", "aktiv")) } }
+                    b { (say!(language, cluster_key_key_label, key = key.0)) }
+                    @if *current == Some(key) { " " span.soft { (language.say(msg::cluster_active)) } }
                 }
                 td { @if holders.is_empty() { "–" } @else { (node_list(language, &holders)) } }
                 td.soft { code { (checks.first().unwrap_or(&"")) } }

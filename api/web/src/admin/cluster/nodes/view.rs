@@ -1,11 +1,10 @@
 //! Renders the node table, its action menus, and nodes that are joining.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
 use tessera_node::MembershipState;
 use tessera_node::store::{NodeStatus, Role};
+use tessera_texts::{Language, msg, say};
 
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Timestamp, hidden_input};
@@ -39,16 +38,16 @@ pub(crate) struct Node<'a> {
 pub(crate) fn table(language: Language, nodes: &[Node<'_>], csrf: &str) -> Html {
     html! {
         section {
-            h2.hidden { (language.say("Nodes", "Knoten")) }
+            h2.hidden { (language.say(msg::common_nodes)) }
             table.table.nodes {
                 thead {
                     tr {
-                        th { (language.say("Node", "Knoten")) }
-                        th { (language.say("Role", "Rolle")) }
-                        th { (language.say("Status", "Status")) }
-                        th.end { (language.say("Lag", "Rückstand")) }
-                        th { (language.say("Version", "Version")) }
-                        th { span.hidden { (language.say("More", "Mehr")) } }
+                        th { (language.say(msg::common_node)) }
+                        th { (language.say(msg::common_role)) }
+                        th { (language.say(msg::common_status)) }
+                        th.end { (language.say(msg::cluster_lag)) }
+                        th { (language.say(msg::cluster_version)) }
+                        th { span.hidden { (language.say(msg::common_more)) } }
                     }
                 }
                 tbody { @for node in nodes { (node.row(language, csrf)) } }
@@ -60,8 +59,8 @@ pub(crate) fn table(language: Language, nodes: &[Node<'_>], csrf: &str) -> Html 
 impl Node<'_> {
     fn role(&self, language: Language) -> &'static str {
         match self.condition {
-            MembershipState::Leaving(_) => language.say("Leaving", "Wird entfernt"),
-            MembershipState::Joining => language.say("Joining", "Tritt bei"),
+            MembershipState::Leaving(_) => language.say(msg::cluster_leaving),
+            MembershipState::Joining => language.say(msg::cluster_joining),
             MembershipState::Settled if self.status.role == Some(Role::Leader) => "Leader",
             MembershipState::Settled => "Follower",
         }
@@ -69,16 +68,16 @@ impl Node<'_> {
 
     fn state(&self, language: Language) -> Html {
         let node = self.status;
-        let (style, english, german) = match node.reachable {
-            false => (StatusStyle::Error, "Unreachable", "Nicht erreichbar"),
-            true if node.quarantined => (StatusStyle::Error, "Quarantined", "In Quarantäne"),
-            true if node.diverged => (StatusStyle::Error, "Diverged", "Abweichend"),
+        let (style, text) = match node.reachable {
+            false => (StatusStyle::Error, msg::common_unreachable),
+            true if node.quarantined => (StatusStyle::Error, msg::cluster_quarantined),
+            true if node.diverged => (StatusStyle::Error, msg::cluster_diverged),
             true if node.behind || node.lag >= SYNC_LAG_THRESHOLD => {
-                (StatusStyle::New, "Catching up", "Holt auf")
+                (StatusStyle::New, msg::cluster_catching_up)
             }
-            true => (StatusStyle::Healthy, "In sync", "Synchron"),
+            true => (StatusStyle::Healthy, msg::cluster_in_sync),
         };
-        style.badge(&language.say(english, german))
+        style.badge(&language.say(text))
     }
 
     fn row(&self, language: Language, csrf: &str) -> Html {
@@ -87,11 +86,11 @@ impl Node<'_> {
         html! {
             tr {
                 td {
-                    b { (say!(language, "Node {0}", "Knoten {0}", node.id)) }
+                    b { (say!(language, cluster_node_id, id = node.id)) }
                     " " span.soft {
                         (self.name) ", " (address)
-                        @if let Some(zone) = &node.zone { (language.say(", zone ", ", Zone ")) (zone) }
-                        @if self.is_local { (language.say(", this node", ", dieser Knoten")) }
+                        @if let Some(zone) = &node.zone { (language.say(msg::cluster_zone)) (zone) }
+                        @if self.is_local { (language.say(msg::cluster_node)) }
                     }
                 }
                 td { (self.role(language)) }
@@ -113,13 +112,13 @@ impl Node<'_> {
         html! {
             @if *make_leader || *snapshot || removal.is_some() {
                 details.more {
-                    summary.button.round aria-label=(say!(language, "Actions for node {id}", "Aktionen für Knoten {id}")) { (Icon::More) }
+                    summary.button.round aria-label=(say!(language, cluster_actions_for_node_id, id)) { (Icon::More) }
                     div.card {
-                        @if *make_leader { (action_button("/manage/cluster/transfer", language.say("Make leader", "Zum Leader machen"))) }
-                        @if *snapshot { (action_button("/manage/cluster/snapshot", language.say("Take a snapshot", "Snapshot erstellen"))) }
+                        @if *make_leader { (action_button("/manage/cluster/transfer", language.say(msg::cluster_make_leader))) }
+                        @if *snapshot { (action_button("/manage/cluster/snapshot", language.say(msg::cluster_take_snapshot))) }
                         @match removal {
                             Some(Removal::Possible) => {
-                                a.button.stop href={ "/manage/cluster?ask=remove&node=" (id) } { (language.say("Remove…", "Entfernen…")) }
+                                a.button.stop href={ "/manage/cluster?ask=remove&node=" (id) } { (language.say(msg::common_remove)) }
                             }
                             Some(refused) => p.soft.small { (refused.reason(language)) },
                             None => {}
@@ -135,19 +134,10 @@ impl Removal {
     pub(crate) fn reason(&self, language: Language) -> String {
         match self {
             Self::Possible => String::new(),
-            Self::LastVoter => language
-                .say(
-                    "This node cannot be removed because it is the only voter.",
-                    "Der einzige stimmberechtigte Knoten kann nicht entfernt werden.",
-                )
-                .to_owned(),
+            Self::LastVoter => language.say(msg::cluster_node_cannot_removed_because).to_owned(),
             Self::LosesQuorum(unreachable) => {
                 let unreachable = node_list(language, unreachable);
-                say!(
-                    language,
-                    "Removing this node now would break quorum. Start {unreachable} first.",
-                    "Ohne diesen Knoten ginge das Quorum verloren. Starten Sie zuerst {unreachable}."
-                )
+                say!(language, cluster_removing_node_now_would, unreachable)
             }
         }
     }
@@ -176,17 +166,16 @@ impl JoiningNode {
         let node = self.node;
         let (title, text) = match &self.stage {
             Stage::Syncing(_) => (
-                say!(language, "Node {node} is joining", "Knoten {node} tritt bei"),
-                html! { (language.say("It becomes a voter automatically once it has caught up. You can leave this page.",
-                "Er wird automatisch stimmberechtigt, sobald er synchron ist. Sie können diese Seite verlassen.")) },
+                say!(language, cluster_node_node_joining, node),
+                html! { (language.say(msg::cluster_becomes_voter_automatically_once)) },
             ),
             Stage::Invited(until) => (
-                say!(language, "Waiting for node {node}", "Warten auf Knoten {node}"),
-                html! { (language.say("Its join token is valid until ", "Sein Token gilt bis ")) (until.render_long(language)) "." },
+                say!(language, cluster_waiting_for_node_node, node),
+                html! { (language.say(msg::cluster_join_token_valid_until)) (until.render_long(language)) "." },
             ),
             Stage::Expected => (
-                say!(language, "Waiting for node {node}", "Warten auf Knoten {node}"),
-                html! { (language.say("This is one of the initial nodes. Start it to continue.", "Dieser Knoten gehört zur Erstkonfiguration. Starten Sie ihn, um fortzufahren.")) },
+                say!(language, cluster_waiting_for_node_node, node),
+                html! { (language.say(msg::cluster_one_initial_nodes_start)) },
             ),
         };
         html! {
@@ -194,13 +183,13 @@ impl JoiningNode {
                 div { h2 { (title) } p.soft { (text) } }
                 @match &self.stage {
                     Stage::Syncing(percent) => {
-                        progress max="100" value=(percent) aria-label=(say!(language, "Node {node} has {percent}% of the data", "Knoten {node} hat {percent} % der Daten")) { (percent) "%" }
+                        progress max="100" value=(percent) aria-label=(say!(language, cluster_node_node_percent_data, node, percent)) { (percent) "%" }
                     }
                     Stage::Invited(_) | Stage::Expected => {
                         @if self.may_change {
                             (Form { action: "/manage/cluster/remove", csrf }.wrap("buttons", &html! {
                                 (hidden_input("node", &node.to_string()))
-                                button.button { (language.say("Cancel join", "Beitritt abbrechen")) }
+                                button.button { (language.say(msg::cluster_cancel_join)) }
                             }))
                         }
                     }

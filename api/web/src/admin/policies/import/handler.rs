@@ -12,6 +12,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::{Policy, import_export};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::PolicyName;
+use tessera_texts::msg;
 
 use super::view::{Change, Import, Preview};
 use crate::admin::context::AdminContext;
@@ -48,13 +49,7 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     let content = found
         .index(policies::view::POLICIES_PATH, "")
         .render_sidebar(ctx.language, &content.render(ctx.language));
-    Ok(page_with_flash(
-        &call,
-        &ctx,
-        ctx.language.say("Import policies", "Richtlinien importieren"),
-        &content,
-        None,
-    ))
+    Ok(page_with_flash(&call, &ctx, ctx.language.say(msg::policy_import_policies), &content, None))
 }
 
 fn file(call: &Call) -> Result<String, Refusal> {

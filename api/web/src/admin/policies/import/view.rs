@@ -1,10 +1,9 @@
 //! Renders the policy import form and its preview.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::policy::{LostRights, PolicyWriters};
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::policies::dry_run::policy_editors_note;
 use crate::admin::policies::lost_rights;
@@ -44,7 +43,7 @@ impl Import<'_> {
     pub(crate) fn render(&self, language: Language) -> Html {
         html! {
             div.rule {
-                h1 { (language.say("Import policies", "Richtlinien importieren")) }
+                h1 { (language.say(msg::policy_import_policies)) }
                 (alert(self.problem))
                 @match self.preview { Some(preview) => (self.preview(language, preview)), None => (self.upload_form(language)) }
             }
@@ -53,13 +52,11 @@ impl Import<'_> {
 
     fn upload_form(&self, language: Language) -> Html {
         html! {
-            p { (language.say("Choose a policy file exported from LinOTP or Tessera. You can review the changes before importing.",
-                "Wählen Sie eine aus LinOTP oder Tessera exportierte Datei. Sie können die Änderungen vor dem \
-                 Import prüfen.")) }
+            p { (language.say(msg::policy_choose_policy_file_exported)) }
             form.question method="post" action=(IMPORT_PATH) enctype="multipart/form-data" {
                 (hidden_input("csrf_token", self.csrf))
-                input.input type="file" name="file" required aria-label=(language.say("File", "Datei"));
-                (dialog_buttons(language, "main", "preview", language.say("Preview changes", "Vorschau anzeigen"), POLICIES_PATH))
+                input.input type="file" name="file" required aria-label=(language.say(msg::common_file));
+                (dialog_buttons(language, "main", "preview", language.say(msg::policy_preview_changes), POLICIES_PATH))
             }
         }
     }
@@ -71,21 +68,19 @@ impl Import<'_> {
         let send = html! {
             (hidden_input("text", file))
             button.button.main name="action" value="import" {
-                @if count == 1 { (language.say("Import 1 policy", "1 Richtlinie importieren")) }
-                @else { (say!(language, "Import {count} policies", "{count} Richtlinien importieren")) }
+                (say!(language, policy_import_count_policies, count))
             }
         };
         html! {
-            p { (say!(language, "{0} new · {1} changed · {unchanged} unchanged",
-                "{0} neu · {1} geändert · {unchanged} unverändert", created.len(), changed.len())) }
-            (list(language, language.say("New", "Neu"), created))
-            (list(language, language.say("Changed", "Geändert"), changed))
+            p { (say!(language, policy_count_new_len_changed, count = created.len(), len = changed.len(), unchanged)) }
+            (list(language, language.say(msg::policy_new), created))
+            (list(language, language.say(msg::policy_changed), changed))
             @if let Some(found) = impact { (impact::render(language, found)) }
             (lost_rights::warning(language, lost))
             @if let Some(writers) = writers.as_ref().filter(|writers| !writers.includes_caller) { (policy_editors_note(language, writers)) }
             div.buttons {
                 @if count > 0 && !writers.as_ref().is_some_and(PolicyWriters::is_empty) { (form.wrap("", &send)) }
-                (button("", IMPORT_PATH, None, language.say("Choose another file", "Andere Datei wählen")))
+                (button("", IMPORT_PATH, None, language.say(msg::policy_choose_another_file)))
             }
         }
     }

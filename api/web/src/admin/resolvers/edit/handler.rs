@@ -7,7 +7,6 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
-use tessera_api_http::say;
 use tessera_core::configuration::fields::{Role, by_role};
 use tessera_core::decide::impact::DraftChange;
 use tessera_core::decide::system::strict::Checked;
@@ -21,6 +20,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::ResolverTest;
 use tessera_core::record::Key;
 use tessera_core::user::UserEntry;
+use tessera_texts::{msg, say};
 
 use super::view::ResolverForm;
 use crate::admin::context::AdminContext;
@@ -60,7 +60,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     };
     let kind =
         from.as_ref().map(fields::kind).or_else(|| call.params.text("kind").and_then(ResolverType::parse));
-    let title = ctx.language.say("New resolver", "Neuer Resolver");
+    let title = ctx.language.say(msg::resolver_new_resolver);
     let (kind, address) = match kind {
         None | Some(ResolverType::Administrators) => {
             return Ok(ctx.page(
@@ -196,18 +196,8 @@ fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Html) 
     };
     let total: usize = call.params.text("of").and_then(|total| total.parse().ok()).unwrap_or(count);
     let text = match total.saturating_sub(count) {
-        0 => say!(
-            ctx.language,
-            "{count} of {total} tokens moved to {to}.",
-            "{count} von {total} Token nach {to} verschoben."
-        ),
-        remaining => say!(
-            ctx.language,
-            "{count} of {total} tokens moved to {to}. No matching user was found for the remaining {remaining}. \
-             Reassign them when you switch the realms, or their owners may count as having no token.",
-            "{count} von {total} Token nach {to} verschoben. Bei {remaining} wurde der Besitzer dort nicht gefunden. \
-             Weisen Sie diese beim Umstellen der Realms neu zu, sonst gelten ihre Besitzer möglicherweise als Benutzer ohne Token."
-        ),
+        0 => say!(ctx.language, resolver_count_total_tokens_moved, count, total, to),
+        remaining => say!(ctx.language, resolver_count_total_tokens_moved_no, count, total, to, remaining),
     };
     let tone = if count < total { Tone::Warn } else { Tone::Success };
     ctx.page(name, content, Some(Notice { tone, text: &text, undo: None }))

@@ -1,10 +1,9 @@
 //! Renders the resolver form and its connection test.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_core::configuration::fields::{self, FieldType, Presence, Role};
+use tessera_texts::{Language, msg};
 
-use crate::admin::field_translations;
 use crate::admin::forms::{Control, Editor, Field, Group};
 use crate::admin::resolvers::fields::{FieldValues, fields_of};
 use crate::admin::resolvers::test_result::{NameAndRealm, TestResult};
@@ -52,23 +51,23 @@ impl ResolverForm<'_> {
             Group::new(specs.map(|spec| self.field(language, spec)))
         };
         let advanced = if self.kind == ResolverType::Database {
-            language.say("Columns and limits", "Spalten und Limits")
+            language.say(msg::resolver_columns_and_limits)
         } else if matches!(self.kind, ResolverType::Entra | ResolverType::Scim) {
-            language.say("Groups, attributes and network", "Gruppen, Attribute und Netzwerk")
+            language.say(msg::resolver_groups_attributes_and_network)
         } else {
-            language.say("Filters and attributes", "Filter und Attribute")
+            language.say(msg::resolver_filters_and_attributes)
         };
         let has_ca = self.values.get("CACERTIFICATE").is_some_and(|pem| !pem.is_empty());
         let table = match self.kind == ResolverType::File {
             true => vec![group(FieldGroup::Connection)],
             false => vec![
-                group(FieldGroup::Connection).titled(language.say("Connection", "Verbindung")),
+                group(FieldGroup::Connection).titled(language.say(msg::common_connection)),
                 group(FieldGroup::Account)
                     .class("pair remote")
-                    .titled(language.say("Service account", "Dienstkonto")),
+                    .titled(language.say(msg::resolver_service_account)),
                 group(FieldGroup::Encryption)
                     .class("question remote")
-                    .collapsible(language.say("Encryption", "Verschlüsselung"), has_ca),
+                    .collapsible(language.say(msg::resolver_encryption), has_ca),
                 group(FieldGroup::Advanced).collapsible(advanced, false),
             ],
         };
@@ -88,12 +87,12 @@ impl ResolverForm<'_> {
         let test_passed =
             self.test_result.map_or(assume_valid, |result| matches!(result, TestResult::Success { .. }));
         let test_label = match self.test_result {
-            Some(_) => language.say("Test again", "Noch einmal testen"),
-            None => language.say("Test", "Testen"),
+            Some(_) => language.say(msg::resolver_test_again),
+            None => language.say(msg::common_test),
         };
         let save = match (test_passed, self.is_stored) {
-            (true, _) => language.say("Save", "Speichern"),
-            (false, _) => language.say("Save anyway", "Trotzdem speichern"),
+            (true, _) => language.say(msg::common_save),
+            (false, _) => language.say(msg::common_save_anyway),
         };
         html! {
             div.end #end tabindex="-1" {
@@ -105,7 +104,7 @@ impl ResolverForm<'_> {
                     @if !test_passed && may_save { button.button name="action" value="save" { (save) } }
                 }
                 @if !may_save && self.test_result.is_none() {
-                    p.soft.small { (language.say("Previews five users. Nothing is saved yet.", "Zeigt fünf Benutzer als Vorschau. Es wird noch nichts gespeichert.")) }
+                    p.soft.small { (language.say(msg::resolver_previews_five_users_nothing)) }
                 }
             }
         }
@@ -119,17 +118,14 @@ impl ResolverForm<'_> {
             true => Control::of(FieldType::Choice(&["True", "False"]), label),
             false => Control::of(spec.value_type, label),
         };
-        let (label, mut help) = field_translations::resolver(language, spec);
+        let (label, mut help) = (language.say(spec.label), language.say(spec.help));
         if self.kind == ResolverType::ActiveDirectory && spec.role == Some(Role::Account) {
-            help = language.say(
-                "For example otp@corp.example. Read access is sufficient.",
-                "Zum Beispiel otp@corp.example. Lesezugriff genügt.",
-            );
+            help = language.say(msg::resolver_for_example_otp_corp);
         }
         let value = self.values.get(spec.key).map_or(spec.default_value(), String::as_str);
         let is_stored_password = spec.role == Some(Role::Password) && self.has_password;
         Field {
-            placeholder: if is_stored_password { language.say("stored", "gespeichert") } else { "" },
+            placeholder: if is_stored_password { language.say(msg::common_stored) } else { "" },
             // Browsers cannot show a validation error for a required field inside a collapsed section.
             is_required: (spec.presence == Presence::Required && !spec.is_advanced && !spec.is_secret())
                 || spec.key == "Table",
@@ -140,21 +136,13 @@ impl ResolverForm<'_> {
 
 fn choice_label(language: Language, name: &str, value: &'static str) -> &'static str {
     match (name, value) {
-        ("EnforceTLS", "False") => {
-            language.say("No (passwords are sent in plain text)", "Nein (Passwörter im Klartext)")
-        }
-        ("only_trusted_certs", "False") => {
-            language.say("No (the server could be impersonated)", "Nein (der Server könnte gefälscht sein)")
-        }
-        (_, "nested") => {
-            language.say("Search groups, including nested ones", "Gruppen suchen, auch verschachtelte")
-        }
-        (_, "direct") => language.say("Search direct groups only", "Nur direkte Gruppen suchen"),
-        (_, "attribute") => {
-            language.say("Read only the user’s groups attribute", "Nur das Benutzerattribut groups lesen")
-        }
-        (_, "True") => language.say("Yes", "Ja"),
-        (_, "False") => language.say("No", "Nein"),
+        ("EnforceTLS", "False") => language.say(msg::resolver_no_passwords_sent_in),
+        ("only_trusted_certs", "False") => language.say(msg::resolver_no_server_could_impersonated),
+        (_, "nested") => language.say(msg::resolver_search_groups_including_nested),
+        (_, "direct") => language.say(msg::resolver_search_direct_groups_only),
+        (_, "attribute") => language.say(msg::resolver_read_only_users_groups),
+        (_, "True") => language.say(msg::resolver_yes),
+        (_, "False") => language.say(msg::resolver_no),
         (_, "postgresql") => "PostgreSQL",
         (_, "mysql") => "MySQL, MariaDB",
         (_, "sqlite") => "SQLite",
@@ -182,7 +170,7 @@ mod tests {
             name_and_realm: &placement,
             editor: &Editor::with_input(&[]),
         };
-        form.render(Language::English).into_string()
+        form.render(Language::En).into_string()
     }
 
     #[test]

@@ -2,7 +2,6 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::table_params::table_options;
 use tessera_core::decide::users::resolver::{ImportUsers, ResolverView};
@@ -12,6 +11,7 @@ use tessera_core::import::table::TableOptions;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password};
+use tessera_texts::Language;
 
 use super::view::{Import, ImportPreview};
 use crate::admin::context::AdminContext;

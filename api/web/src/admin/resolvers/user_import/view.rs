@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::import::managed_users::UserDiff;
 use tessera_core::resolver::failure::ResolverFailure;
+use tessera_texts::{Language, msg, say};
 
 use crate::admin::resolvers::test_result::{NameAndRealm, SampleUser, render_failure, table};
 use crate::admin::resolvers::view::user_count;
@@ -46,25 +45,18 @@ pub(crate) struct Import<'a> {
 
 impl Import<'_> {
     pub(crate) fn render(&self, language: Language) -> Html {
-        let encodings = [
-            ("", language.say("Unicode (default)", "Unicode (Standard)")),
-            ("windows-1252", "Windows (windows-1252)"),
-        ];
-        let columns = language.say(
-            "One user per line: username, ID, surname, given name, email, phone, mobile, password. Add a header row \
-             to use a different order. The /etc/passwd format is also supported.",
-            "Ein Benutzer pro Zeile: Benutzername, ID, Nachname, Vorname, E-Mail, Telefon, Handy, Passwort. Mit \
-             einer Kopfzeile ist eine andere Reihenfolge möglich. Auch das Format von /etc/passwd wird unterstützt.",
-        );
+        let encodings =
+            [("", language.say(msg::resolver_unicode_default)), ("windows-1252", "Windows (windows-1252)")];
+        let columns = language.say(msg::resolver_one_user_per_line);
         let file = html! { input.input type="file" name="file" id="file" accept=".csv,.txt,text/*" autofocus[self.must_reselect_file]; };
         html! {
             form.question.store method="post" enctype="multipart/form-data" action=(self.address) {
                 (hidden_input("csrf_token", self.csrf))
-                (field("file", language.say("Full user list", "Datei mit allen Benutzern"), columns, None, &file))
-                (checkbox("passwords_in_plaintext", "true", self.plaintext_passwords, language.say("Passwords are in plain text, not hashed", "Passwörter liegen im Klartext vor")))
+                (field("file", language.say(msg::resolver_full_user_list), columns, None, &file))
+                (checkbox("passwords_in_plaintext", "true", self.plaintext_passwords, language.say(msg::resolver_passwords_in_plain_text)))
                 details open[[self.encoding, self.columns, self.delimiter] != [""; 3]] {
-                    summary { (language.say("Advanced options", "Erweiterte Optionen")) }
-                    (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &dropdown("encoding", &encodings, self.encoding)))
+                    summary { (language.say(msg::common_advanced_options)) }
+                    (field("encoding", language.say(msg::common_file_encoding), "", None, &dropdown("encoding", &encodings, self.encoding)))
                     (table_fields(language, self.columns, self.delimiter))
                 }
                 (self.footer(language))
@@ -81,26 +73,26 @@ impl Import<'_> {
                     Some(ImportPreview::Valid { changes, sample: first, password_count: passwords, ignored_columns }) => {
                         (render_changes(language, changes, *passwords))
                         @if !ignored_columns.is_empty() {
-                            p { (language.say("Ignored columns: ", "Ignorierte Spalten: "))
+                            p { (language.say(msg::resolver_ignored_columns))
                                 (ignored_columns.join(", ")) }
                         }
                         @if !first.is_empty() { (table(language, first)) }
                         @if !self.is_stored { (self.name_and_realm.fields(language)) }
                         @if self.must_reselect_file {
-                            p.problem { (language.say("Select the file again to import it.", "Wählen Sie oben die Datei noch einmal, um sie zu importieren.")) }
+                            p.problem { (language.say(msg::resolver_select_file_again_import)) }
                         }
                     }
                     Some(ImportPreview::Invalid(message)) => { (render_failure(language, &ResolverFailure::other(message))) }
                     None => {}
                 }
                 div.buttons {
-                    @if is_valid { button.button.main name="action" value="import" { (language.say("Import", "Importieren")) } }
+                    @if is_valid { button.button.main name="action" value="import" { (language.say(msg::common_import)) } }
                     button.button.main[!is_valid] name="action" value="look" data-end="end" {
-                        (if self.preview.is_some() { language.say("Refresh preview", "Neue Vorschau") } else { language.say("Preview", "Vorschau") })
+                        (if self.preview.is_some() { language.say(msg::common_refresh_preview) } else { language.say(msg::common_preview) })
                     }
                 }
                 @if self.preview.is_none() {
-                    p.soft.small { (language.say("Shows which users would be added, changed or removed. Nothing is imported yet.", "Zeigt, welche Benutzer hinzukommen, geändert oder entfernt werden. Es wird noch nichts importiert.")) }
+                    p.soft.small { (language.say(msg::resolver_shows_which_users_would)) }
                 }
             }
         }
@@ -113,17 +105,17 @@ fn render_changes(language: Language, changes: &UserDiff, passwords: u64) -> Htm
     };
     html! {
         dl.facts.changes {
-            (render_login_group(language, &say!(language, "{0} added", "{0} neu", count(&changes.created)), &changes.created))
-            (render_login_group(language, &say!(language, "{0} changed", "{0} geändert", count(&changes.modified)), &changes.modified))
+            (render_login_group(language, &say!(language, resolver_count_added, count = count(&changes.created)), &changes.created))
+            (render_login_group(language, &say!(language, resolver_count_changed, count = count(&changes.modified)), &changes.modified))
             @if !changes.deleted.is_empty() {
-                dt.going { (say!(language, "{0} removed", "{0} entfernt", count(&changes.deleted))) }
+                dt.going { (say!(language, resolver_count_removed, count = count(&changes.deleted))) }
                 dd {
                     (names(language, &changes.deleted))
-                    span.help { (language.say("These users are not in the file. Their tokens are kept, but they can no longer log in.", "Diese Benutzer fehlen in der Datei. Ihre Token bleiben erhalten, eine Anmeldung ist aber nicht mehr möglich.")) }
+                    span.help { (language.say(msg::resolver_these_users_not_in)) }
                 }
             }
-            @if !changes.updated.is_empty() { dt { (count(&changes.updated)) } dd { (language.say("unchanged", "unverändert")) } }
-            dt { (user_count(language, passwords)) } dd { (language.say("with a password in this file", "mit Passwort in dieser Datei")) }
+            @if !changes.updated.is_empty() { dt { (count(&changes.updated)) } dd { (language.say(msg::resolver_unchanged)) } }
+            dt { (user_count(language, passwords)) } dd { (language.say(msg::resolver_with_password_in_file)) }
         }
     }
 }
@@ -136,6 +128,6 @@ fn names(language: Language, logins: &BTreeMap<String, String>) -> String {
     let visible = logins.values().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", ");
     match logins.len().saturating_sub(MAX_LISTED) {
         0 => visible,
-        more => say!(language, "{visible} and {more} more", "{visible} und {more} weitere"),
+        more => say!(language, resolver_visible_and_more_more, visible, more),
     }
 }

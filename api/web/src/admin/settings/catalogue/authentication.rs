@@ -1,26 +1,23 @@
 //! Settings for logins and the self-service portal.
 
+use tessera_texts::{Label, msg};
+
 use super::{Group, Input, setting};
 
 pub(super) const LOGINS: Group = Group {
     id: "logins",
-    names: ["Authentication", "Anmeldung"],
-    description: ["", ""],
+    names: msg::common_authentication,
+    description: Label::EMPTY,
     settings: &[
         setting(
             "PrependPin",
-            ["PIN before code", "PIN vor dem Code"],
-            ["If off, the PIN is entered after the code.", "Sonst wird die PIN nach dem Code eingegeben."],
+            msg::setting_pin_before_code,
+            msg::setting_if_off_pin_entered,
         ),
         setting(
             "splitAtSign",
-            ["Split usernames at @", "Benutzernamen am @ trennen"],
-            [
-                "Treats alice@office as user “alice” in realm “office”. Other usernames use the \
-                 default realm.",
-                "alice@office steht für „alice“ im Realm „office“. Für andere Namen gilt der \
-                 Standard-Realm.",
-            ],
+            msg::setting_split_usernames_at,
+            msg::setting_treats_alice_office_as,
         )
         .details(
             "A user whose full login is `alice@corp.example` takes precedence over `alice`, unless the \
@@ -31,11 +28,8 @@ pub(super) const LOGINS: Group = Group {
         ),
         setting(
             "privacyidea_login_names",
-            ["Read usernames like privacyIDEA", "Benutzernamen wie privacyIDEA auswerten"],
-            [
-                "A migration from privacyIDEA or eduMFA turns this on.",
-                "Eine Migration von privacyIDEA oder eduMFA schaltet dies ein.",
-            ],
+            msg::setting_read_usernames_like_privacyidea,
+            msg::setting_migration_from_privacyidea_or,
         )
         .details(
             "If a request has a realm, `DOMAIN\\` and any existing `@realm` are dropped from the name. \
@@ -46,48 +40,36 @@ pub(super) const LOGINS: Group = Group {
         ),
         setting(
             "AutoResync",
-            ["Resync tokens automatically", "Token automatisch synchronisieren"],
-            [
-                "If a token is too far ahead, entering two consecutive codes resyncs it and logs \
-                 the user in.",
-                "Zwei aufeinanderfolgende Codes synchronisieren ein Token, das zu weit voraus ist, und melden \
-                 den Benutzer an.",
-            ],
+            msg::setting_resync_tokens_automatically,
+            msg::setting_if_token_too_far,
         ),
         setting(
             "AutoResyncTimeout",
-            ["Automatic resync timeout (seconds)", "Timeout für das Synchronisieren (Sekunden)"],
-            ["Maximum time between the two codes.", "Maximale Zeit zwischen den beiden Codes."],
+            msg::setting_automatic_resync_timeout_seconds,
+            msg::setting_maximum_time_between_two,
         ),
         setting(
             "token.last_access",
-            ["Record each token’s last login", "Letzte Anmeldung je Token speichern"],
-            ["Adds a column to the token list.", "Fügt der Token-Liste eine Spalte hinzu."],
+            msg::setting_record_each_tokens_last,
+            msg::setting_adds_column_token_list,
         )
         .input(Input::Choice(&[
-            ("False", ["no", "nein"]),
-            ("True", ["date and time", "Datum und Uhrzeit"]),
-            ("%Y-%m-%d", ["date only", "nur Datum"]),
+            ("False", msg::common_no),
+            ("True", msg::setting_date_and_time),
+            ("%Y-%m-%d", msg::setting_date_only),
         ]))
         .details(
             "The CLI reports it as `last_success_at`. A format such as `%Y-%m-%d` records only the day.",
         ),
         setting(
             "PassOnUserNoToken",
-            ["Accept users without a token", "Benutzer ohne Token zulassen"],
-            [
-                "Any input is accepted. To limit this to certain users, use a policy instead.",
-                "Jede Eingabe wird akzeptiert. Um das auf bestimmte Benutzer zu beschränken, verwenden Sie eine \
-                 Richtlinie.",
-            ],
+            msg::setting_accept_users_without_token,
+            msg::setting_any_input_accepted_limit,
         ),
         setting(
             "PassOnUserNotFound",
-            ["Accept unknown users", "Unbekannte Benutzer zulassen"],
-            [
-                "Any input is accepted for a username that is not in any resolver.",
-                "Für Benutzernamen, die in keinem Resolver stehen, wird jede Eingabe akzeptiert.",
-            ],
+            msg::setting_accept_unknown_users,
+            msg::setting_any_input_accepted_for,
         )
         .details(
             "A name with an unrecognized domain or realm is not accepted if any realm has that user, with \
@@ -96,46 +78,39 @@ pub(super) const LOGINS: Group = Group {
         ),
         setting(
             "allowSamlAttributes",
-            ["Return SAML attributes", "SAML-Attribute zurückgeben"],
-            [
-                "SAML servers receive the user’s name, email address and phone numbers at login.",
-                "SAML-Server erhalten bei der Anmeldung Name, E-Mail-Adresse und Telefonnummern.",
-            ],
+            msg::setting_return_saml_attributes,
+            msg::setting_saml_servers_receive_users,
         ),
     ],
 };
 
 pub(super) const SELF_SERVICE: Group = Group {
     id: "selfservice",
-    names: ["Self-service", "Self-Service"],
-    description: [
-        "Policies control what users can do in the portal.",
-        "Richtlinien regeln, was Benutzer im Portal tun dürfen.",
-    ],
+    names: msg::common_self_service,
+    description: msg::setting_policies_control_what_users,
     settings: &[
         setting(
             "selfservice.url",
-            ["Public URL", "Öffentliche URL"],
-            ["Without a path, for example https://otp.example.com. After a change, OpenID Connect clients need the new URL.",
-             "Ohne Pfad, zum Beispiel https://otp.example.com. Nach einer Änderung brauchen OpenID-Connect-Clients die neue URL."],
+            msg::common_public_url,
+            msg::setting_without_path_for_example,
         )
         .details("Enrollment links need this setting. Give Tessera its own host name or port. A path is accepted with a \
              warning: the web pages work only at the root of a host, so a proxy must remove the path and also forward the root."),
-        setting("selfservice.language", ["Email language", "Sprache der E-Mails"], ["", ""])
-            .input(Input::Choice(&[("en", ["English", "Englisch"]), ("de", ["German", "Deutsch"])]))
+        setting("selfservice.language", msg::setting_email_language, Label::EMPTY)
+            .input(Input::Choice(&[("en", msg::setting_english), ("de", msg::setting_german)]))
             .details("Applies to emails with links and to security notices."),
-        setting("selfservice.auth_expiry", ["Session lifetime", "Sitzungsdauer"], ["", ""]).details(
+        setting("selfservice.auth_expiry", msg::setting_session_lifetime, Label::EMPTY).details(
             "Activity does not extend a session. A user can have 16 sessions, and a further one ends the \
              oldest.",
         ),
-        setting("oidc.session_lifetime", ["Single sign-on lifetime", "Dauer des Single Sign-on"], ["", ""]).details(
+        setting("oidc.session_lifetime", msg::setting_single_sign_on_lifetime, Label::EMPTY).details(
             "How long one sign-in serves OpenID Connect applications. Activity does not extend it, and a change \
              applies to later sign-ins.",
         ),
         setting(
             "selfservice.realmbox",
-            ["Show a realm selector at sign-in", "Realm-Auswahl bei der Anmeldung anzeigen"],
-            ["", ""],
+            msg::setting_show_realm_selector_at,
+            Label::EMPTY,
         )
         .details("Without it, users outside the default realm type `login@realm`."),
     ],

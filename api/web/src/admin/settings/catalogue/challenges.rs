@@ -1,109 +1,58 @@
 //! Settings for messages and challenges.
 
+use tessera_texts::{Label, msg};
+
 use super::{Group, setting};
 
 pub(super) const CHALLENGES: Group = Group {
     id: "messages",
-    names: ["Messages and challenges", "Nachrichten und Challenges"],
-    description: ["", ""],
+    names: msg::setting_messages_and_challenges,
+    description: Label::EMPTY,
     settings: &[
         setting(
             "DefaultChallengeValidityTime",
-            ["Challenge lifetime (seconds)", "Gültigkeit einer Challenge (Sekunden)"],
-            [
-                "How long a user has to complete the second step.",
-                "So lange hat ein Benutzer Zeit für den zweiten Schritt.",
-            ],
+            msg::setting_challenge_lifetime_seconds,
+            msg::setting_how_long_user_complete,
         )
         .details("`<Type>ChallengeValidityTime` overrides it for one token type."),
         setting(
             "EmailChallengeValidityTime",
-            ["Email challenge lifetime (seconds)", "Gültigkeit bei E-Mail (Sekunden)"],
-            [
-                "Leave empty to use the general challenge lifetime.",
-                "Leer lassen, um die allgemeine Gültigkeit zu verwenden.",
-            ],
+            msg::setting_email_challenge_lifetime_seconds,
+            msg::setting_leave_empty_use_general,
         ),
         setting(
             "SmsChallengeValidityTime",
-            ["SMS challenge lifetime (seconds)", "Gültigkeit bei SMS (Sekunden)"],
-            [
-                "Leave empty to use the general challenge lifetime.",
-                "Leer lassen, um die allgemeine Gültigkeit zu verwenden.",
-            ],
+            msg::setting_sms_challenge_lifetime_seconds,
+            msg::setting_leave_empty_use_general,
         ),
         setting(
             "Ocra2ChallengeValidityTime",
-            ["OCRA2 challenge lifetime (seconds)", "Gültigkeit bei OCRA2 (Sekunden)"],
-            [
-                "Leave empty to use the general challenge lifetime.",
-                "Leer lassen, um die allgemeine Gültigkeit zu verwenden.",
-            ],
+            msg::setting_ocra2_challenge_lifetime_seconds,
+            msg::setting_leave_empty_use_general,
         ),
         setting(
             "Ocra2MaxChallengeRequests",
-            ["Failed attempts per OCRA2 challenge", "Fehlversuche je OCRA2-Challenge"],
-            [
-                "Once this limit is exceeded, a new challenge is required.",
-                "Bei mehr Fehlversuchen ist eine neue Challenge nötig.",
-            ],
+            msg::setting_failed_attempts_per_ocra2,
+            msg::setting_once_limit_exceeded_new,
         ),
-        setting(
-            "QRChallengeValidityTime",
-            ["QR challenge lifetime (seconds)", "QR-Token: Sekunden für die Antwort"],
-            ["", ""],
-        ),
-        setting(
-            "QRMaxChallenges",
-            ["Failed attempts per QR challenge", "QR-Token: Fehlversuche je Challenge"],
-            ["", ""],
-        ),
-        setting("QRTokenOtpLen", ["QR token code length", "QR-Token: Ziffern"], ["", ""]),
-        setting(
-            "PushChallengeValidityTime",
-            ["Push challenge lifetime (seconds)", "Push-Token: Sekunden für die Antwort"],
-            ["", ""],
-        ),
-        setting(
-            "PushMaxChallenges",
-            ["Failed attempts per push challenge", "Push-Token: Fehlversuche je Challenge"],
-            ["", ""],
-        ),
-        setting(
-            "FIDO2ChallengeValidityTime",
-            ["Passkey challenge lifetime (seconds)", "Passkeys: Sekunden für die Antwort"],
-            ["", ""],
-        ),
-        setting(
-            "SMSProviderTimeout",
-            ["SMS code lifetime (seconds)", "Gültigkeit eines SMS-Codes (Sekunden)"],
-            ["", ""],
-        ),
+        setting("QRChallengeValidityTime", msg::setting_qr_challenge_lifetime_seconds, Label::EMPTY),
+        setting("QRMaxChallenges", msg::setting_failed_attempts_per_qr, Label::EMPTY),
+        setting("QRTokenOtpLen", msg::setting_qr_token_code_length, Label::EMPTY),
+        setting("PushChallengeValidityTime", msg::setting_push_challenge_lifetime_seconds, Label::EMPTY),
+        setting("PushMaxChallenges", msg::setting_failed_attempts_per_push, Label::EMPTY),
+        setting("FIDO2ChallengeValidityTime", msg::setting_passkey_challenge_lifetime_seconds, Label::EMPTY),
+        setting("SMSProviderTimeout", msg::setting_sms_code_lifetime_seconds, Label::EMPTY),
         setting(
             "SMSBlockingTimeout",
-            ["SMS resend delay (seconds)", "Sekunden bis zur nächsten SMS"],
-            [
-                "Users who retry sooner are told that a code has already been sent.",
-                "Bis dahin erhalten Benutzer den Hinweis, dass bereits ein Code gesendet wurde.",
-            ],
+            msg::setting_sms_resend_delay_seconds,
+            msg::setting_users_who_retry_sooner,
         ),
-        setting(
-            "EmailBlockingTimeout",
-            ["Email resend delay (seconds)", "Sekunden bis zur nächsten E-Mail"],
-            ["", ""],
-        ),
-        setting(
-            "VoiceBlockingTimeout",
-            ["Voice call retry delay (seconds)", "Sekunden bis zum nächsten Anruf"],
-            ["", ""],
-        ),
+        setting("EmailBlockingTimeout", msg::setting_email_resend_delay_seconds, Label::EMPTY),
+        setting("VoiceBlockingTimeout", msg::setting_voice_call_retry_delay, Label::EMPTY),
         setting(
             "TransactionIdLength",
-            ["Transaction ID length", "Länge der Transaktions-ID"],
-            [
-                "Reduce only for legacy clients that cannot handle 17 digits.",
-                "Nur für ältere Clients verringern, die keine 17 Ziffern verarbeiten.",
-            ],
+            msg::setting_transaction_id_length,
+            msg::setting_reduce_only_for_legacy,
         ),
     ],
 };

@@ -1,53 +1,32 @@
 //! Settings kept for compatibility with the LinOTP web interface.
 
+use tessera_texts::{Label, msg};
+
 use super::{PIN_CHECK, SettingSpec, setting};
 
 pub(crate) const LINOTP_COMPAT: [SettingSpec; 15] = [
     setting(
         "FailCounterIncOnFalsePin",
-        ["Count wrong PINs as failed attempts", "Falsche PINs als Fehlversuch zählen"],
-        ["Tessera always counts them.", "Tessera zählt sie immer."],
+        msg::setting_count_wrong_pins_as,
+        msg::setting_tessera_always_counts_them,
     ),
-    setting(
-        "DefaultBlockingTimeout",
-        ["Seconds between messages", "Sekunden zwischen Nachrichten"],
-        ["", ""],
-    )
-    .details("This has no effect."),
-    setting("totp.timeWindow", ["TOTP time window (seconds)", "TOTP-Zeitfenster (Sekunden)"], ["", ""])
-        .details(
-            "This value is only displayed. The token's look-ahead window determines how much clock drift \
+    setting("DefaultBlockingTimeout", msg::setting_seconds_between_messages, Label::EMPTY)
+        .details("This has no effect."),
+    setting("totp.timeWindow", msg::setting_totp_time_window_seconds, Label::EMPTY).details(
+        "This value is only displayed. The token's look-ahead window determines how much clock drift \
          is accepted.",
-        ),
-    setting("remote.server", ["Remote LinOTP server", "Remote-Server (LinOTP)"], ["", ""]),
-    setting("remote.realm", ["Remote realm", "Remote-Realm"], ["", ""]),
-    setting("remote.resConf", ["Remote resolver", "Remote-Resolver"], ["", ""]),
-    setting(
-        "remote.local_checkpin",
-        ["PIN check for remote tokens", "PIN-Prüfung für Remote-Token"],
-        ["", ""],
-    )
-    .input(PIN_CHECK),
-    setting("radius.server", ["RADIUS server", "RADIUS-Server"], ["", ""]),
-    setting("radius.secret", ["RADIUS shared secret", "Shared Secret für RADIUS"], ["", ""]),
-    setting(
-        "radius.local_checkpin",
-        ["PIN check for RADIUS tokens", "PIN-Prüfung für RADIUS-Token"],
-        ["", ""],
-    )
-    .input(PIN_CHECK),
-    setting("yubico.timeout", ["YubiCloud timeouts", "YubiCloud-Timeouts"], ["", ""]),
-    setting("Ocra2ChallengeTimeout", ["OCRA2 challenge timeout", "Timeout für OCRA2-Challenges"], ["", ""]),
-    setting("resolver_lookup_cache.enabled", ["Cache resolver lookups", "Resolver-Cache"], ["", ""]),
-    setting(
-        "resolver_lookup_cache.expiration",
-        ["Resolver cache lifetime", "Gültigkeit des Resolver-Caches"],
-        ["", ""],
     ),
-    setting(
-        "certificates.use_system_certificates",
-        ["Use system certificates", "System-Zertifikate verwenden"],
-        ["", ""],
-    )
-    .details("This has no effect."),
+    setting("remote.server", msg::setting_remote_linotp_server, Label::EMPTY),
+    setting("remote.realm", msg::common_remote_realm, Label::EMPTY),
+    setting("remote.resConf", msg::setting_remote_resolver, Label::EMPTY),
+    setting("remote.local_checkpin", msg::setting_pin_check_for_remote, Label::EMPTY).input(PIN_CHECK),
+    setting("radius.server", msg::common_radius_server, Label::EMPTY),
+    setting("radius.secret", msg::setting_radius_shared_secret, Label::EMPTY),
+    setting("radius.local_checkpin", msg::setting_pin_check_for_radius, Label::EMPTY).input(PIN_CHECK),
+    setting("yubico.timeout", msg::setting_yubicloud_timeouts, Label::EMPTY),
+    setting("Ocra2ChallengeTimeout", msg::setting_ocra2_challenge_timeout, Label::EMPTY),
+    setting("resolver_lookup_cache.enabled", msg::setting_cache_resolver_lookups, Label::EMPTY),
+    setting("resolver_lookup_cache.expiration", msg::setting_resolver_cache_lifetime, Label::EMPTY),
+    setting("certificates.use_system_certificates", msg::setting_use_system_certificates, Label::EMPTY)
+        .details("This has no effect."),
 ];

@@ -1,44 +1,24 @@
 //! Settings against password spraying.
 
 use tessera_core::settings::protection::{GATEWAYS, SPRAYING_USERS};
+use tessera_texts::{Label, msg};
 
 use super::{Group, Input, setting};
 
 pub(crate) const PROTECTION: Group = Group {
     id: "protection",
-    names: ["Attack protection", "Angriffsschutz"],
-    description: ["", ""],
+    names: msg::setting_attack_protection,
+    description: Label::EMPTY,
     settings: &[
-        setting(
-            SPRAYING_USERS,
-            ["Spraying threshold", "Schwelle für Spraying"],
-            [
-                "The number of different users with a failed login.",
-                "Die Anzahl verschiedener Benutzer mit einem Fehlversuch.",
-            ],
-        ),
+        setting(SPRAYING_USERS, msg::setting_spraying_threshold, msg::setting_number_different_users_with),
         setting(
             "protection.spraying_window",
-            ["Spraying window", "Zeitfenster für Spraying"],
-            [
-                "How long a failure counts. At most 7 days.",
-                "So lange zählt ein Fehlversuch. Höchstens 7 Tage.",
-            ],
+            msg::setting_spraying_window,
+            msg::setting_how_long_failure_counts,
         ),
-        setting(
-            "protection.block_time",
-            ["Block duration", "Dauer der Blockierung"],
-            ["At most 7 days.", "Höchstens 7 Tage."],
-        ),
-        setting(
-            GATEWAYS,
-            ["Trusted gateways", "Vertrauenswürdige Gateways"],
-            [
-                "PAM hosts and applications that may report a user’s address. They are never blocked.",
-                "PAM-Hosts und Anwendungen, die Benutzeradressen melden dürfen. Sie werden nie blockiert.",
-            ],
-        )
-        .input(Input::Networks)
-        .details("They send the address in the `calling_station_id` parameter."),
+        setting("protection.block_time", msg::setting_block_duration, msg::setting_at_most_7_days),
+        setting(GATEWAYS, msg::setting_trusted_gateways, msg::setting_pam_hosts_and_applications)
+            .input(Input::Networks)
+            .details("They send the address in the `calling_station_id` parameter."),
     ],
 };

@@ -1,8 +1,8 @@
 //! Generates the manual's reference page for settings.
 
-use tessera_api_http::language::Language;
 use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, HIDE_CHECKLIST_KEY, LOGO_KEY};
 use tessera_core::settings::{OnWords, Spec, TABLE, ValueType, find, stored_value};
+use tessera_texts::Language;
 
 use super::table::GROUPS;
 use super::{Input, SettingSpec};
@@ -103,11 +103,14 @@ fn sentence(text: &str) -> String {
 }
 
 fn section(spec: &SettingSpec) -> String {
-    let description = format!("{} {}", sentence(spec.help(Language::English)), spec.details);
-    let text = format!("**{}** {}", sentence(spec.name(Language::English)), description.trim());
-    let options =
-        spec.options().iter().filter(|(value, [label, _])| spec.input != Input::Switch && value != label);
-    let options: Vec<String> = options.map(|(value, [label, _])| format!("\n* `{value}`: {label}")).collect();
+    let description = format!("{} {}", sentence(spec.help(Language::En)), spec.details);
+    let text = format!("**{}** {}", sentence(spec.name(Language::En)), description.trim());
+    let options = spec
+        .options()
+        .iter()
+        .filter(|(value, label)| spec.input != Input::Switch && *value != label.english());
+    let options: Vec<String> =
+        options.map(|(value, label)| format!("\n* `{value}`: {}", label.english())).collect();
     let section = format!(
         "### `{}`\n\n{}\n\n{}\n{}",
         spec.key,
@@ -129,8 +132,8 @@ fn every_setting_is_described() {
 fn settings_reference_is_current() {
     let mut blocks = vec![HEADER.to_owned()];
     for group in GROUPS {
-        blocks.push(format!("## {}\n", group.name(Language::English)));
-        let description = sentence(group.description(Language::English));
+        blocks.push(format!("## {}\n", group.name(Language::En)));
+        let description = sentence(group.description(Language::En));
         if !description.is_empty() {
             blocks.push(format!("{description}\n"));
         }

@@ -1,31 +1,27 @@
 //! Login security settings.
 
+use tessera_texts::{Label, msg};
+
 use super::{Group, setting};
 
 pub(crate) const SECURITY: Group = Group {
     id: "security",
-    names: ["Security", "Sicherheit"],
-    description: ["", ""],
+    names: msg::setting_security,
+    description: Label::EMPTY,
     settings: &[
-        setting("security.init_resets_counter", ["Enrolling a seed again resets its counter", "Erneutes Einrichten eines Seeds setzt den Zähler zurück"], [
-                "Makes the seed's used codes valid again. Intended for test systems.",
-                "Bereits benutzte Codes des Seeds werden wieder gültig. Für Testsysteme gedacht.",
-            ])
+        setting("security.init_resets_counter", msg::setting_enrolling_seed_again_resets, msg::setting_makes_seeds_used_codes)
         .details(
             "`/admin/init` then always acts as with `reset_counter=1`, and each reset is audited. Imports and \
              self-service never reset a counter.",
         ),
-        setting("security.max_push_prompts", ["Maximum unconfirmed push prompts", "Limit für unbestätigte Push-Anfragen"], ["Per user, per 15 minutes.", "Je Benutzer in 15 Minuten."])
+        setting("security.max_push_prompts", msg::setting_maximum_unconfirmed_push_prompts, msg::setting_per_user_per_15)
         .details(
             "At the limit, other tokens keep working. Answering a challenge or resetting the token \
              clears the count.",
         ),
-        setting("security.max_messages", ["Maximum unanswered SMS, emails and calls", "Limit für unbeantwortete SMS, E-Mails und Anrufe"], ["Per user, per hour.", "Pro Benutzer und Stunde."]),
-        setting("security.max_open_challenges", ["Maximum open challenges", "Limit für offene Challenges"], [
-                "Per user. At the limit, a new challenge replaces an older one.",
-                "Je Benutzer. Ist das Limit erreicht, ersetzt eine neue Challenge eine ältere.",
-            ]),
-        setting("security.pairing_time", ["Pairing timeout for the LinOTP app", "Zeit zum Koppeln der LinOTP-App"], ["", ""])
+        setting("security.max_messages", msg::setting_maximum_unanswered_sms_emails, msg::setting_per_user_per_hour),
+        setting("security.max_open_challenges", msg::setting_maximum_open_challenges, msg::setting_per_user_at_limit),
+        setting("security.pairing_time", msg::setting_pairing_timeout_for_linotp, Label::EMPTY)
         .details("Applies to `qr` and `push` tokens."),
     ],
 };

@@ -1,47 +1,35 @@
 //! Settings for the audit log, time, the API and the cluster.
 
+use tessera_texts::{Label, msg};
+
 use super::{Group, Input, setting};
 
 pub(super) const AUDIT_LOG: Group = Group {
     id: "trail",
-    names: ["Audit log", "Audit-Log"],
-    description: ["", ""],
+    names: msg::common_audit_log,
+    description: Label::EMPTY,
     settings: &[
-        setting(
-            "audit.retention_days",
-            ["Retention (days)", "Aufbewahrung (Tage)"],
-            ["Use 0 to keep events indefinitely.", "0 bedeutet unbegrenzt."],
-        )
-        .details("Older rows are removed about once an hour."),
-        setting(
-            "audit.retention_rows",
-            ["Maximum number of events", "Maximale Anzahl der Ereignisse"],
-            [
-                "Use 0 for no limit. Ten million events take 3 to 4.5 GB.",
-                "0 bedeutet unbegrenzt. Zehn Millionen Ereignisse belegen 3 bis 4,5 GB.",
-            ],
-        )
-        .details("The log may exceed the limit by a tenth."),
+        setting("audit.retention_days", msg::setting_retention_days, msg::setting_use_0_keep_events)
+            .details("Older rows are removed about once an hour."),
+        setting("audit.retention_rows", msg::setting_maximum_number_events, msg::setting_use_0_for_no)
+            .details("The log may exceed the limit by a tenth."),
     ],
 };
 
 pub(super) const UNDO: Group = Group {
     id: "token-changes",
-    names: ["Restoring tokens", "Token wiederherstellen"],
-    description: ["", ""],
+    names: msg::setting_restoring_tokens,
+    description: Label::EMPTY,
     settings: &[
         setting(
             "undo.retention_days",
-            ["Days to keep token changes", "Token-Änderungen aufbewahren (Tage)"],
-            [
-                "Applies to new changes. Use 0 to keep nothing.",
-                "Gilt für neue Änderungen. Bei 0 wird nichts aufbewahrt.",
-            ],
+            msg::setting_days_keep_token_changes,
+            msg::setting_applies_new_changes_use,
         ),
         setting(
             "undo.max_changes",
-            ["Maximum number of kept changes", "Maximale Anzahl aufbewahrter Änderungen"],
-            ["Further changes are permanent.", "Weitere Änderungen sind endgültig."],
+            msg::setting_maximum_number_kept_changes,
+            msg::setting_further_changes_permanent,
         )
         .details("Use 0 to keep nothing."),
     ],
@@ -49,61 +37,33 @@ pub(super) const UNDO: Group = Group {
 
 pub(super) const TIME: Group = Group {
     id: "time",
-    names: ["Time and language", "Zeit und Sprache"],
-    description: [
-        "Administrators choose their own language at the bottom of the sidebar.",
-        "Die Sprache wählen Sie unten in der Navigation.",
-    ],
-    settings: &[setting(
-        "policy_time_zone",
-        ["Time zone", "Zeitzone"],
-        [
-            "Used for times in policies. Pages use the browser’s zone if it is known.",
-            "Gilt für Zeiten in Richtlinien. Die Seiten verwenden die Zone des Browsers, sofern sie \
-             bekannt ist.",
-        ],
-    )
-    .input(Input::Zone)
-    .details(
-        "Use an IANA name such as `Europe/Berlin` for daylight saving time. `UTC+1` is one hour ahead \
+    names: msg::setting_time_and_language,
+    description: msg::setting_administrators_choose_their_own,
+    settings: &[setting("policy_time_zone", msg::setting_time_zone, msg::setting_used_for_times_in)
+        .input(Input::Zone)
+        .details(
+            "Use an IANA name such as `Europe/Berlin` for daylight saving time. `UTC+1` is one hour ahead \
          of UTC. The zone database is built in, so if a country changes its rules before you upgrade, \
          set a POSIX rule such as `CET-1CEST,M3.5.0,M10.5.0/3`.",
-    )],
+        )],
 };
 
 pub(super) const POLICIES_AND_API: Group = Group {
     id: "programs",
-    names: ["Policies and API", "Richtlinien und API"],
-    description: ["", ""],
+    names: msg::setting_policies_and_api,
+    description: Label::EMPTY,
     settings: &[
         setting(
             "linotpGetotp.active",
-            ["Allow retrieving future codes", "Abruf künftiger Codes erlauben"],
-            [
-                "For printed lists. Administrators also need permission from a policy.",
-                "Für gedruckte Listen. Administratoren brauchen zudem eine Berechtigung per Richtlinie.",
-            ],
+            msg::setting_allow_retrieving_future_codes,
+            msg::setting_for_printed_lists_administrators,
         ),
-        setting(
-            "pagesize",
-            ["API page size", "Seitengröße der API"],
-            [
-                "Tokens per page, unless the request specifies a size.",
-                "Token pro Seite, sofern die Anfrage nichts anderes angibt.",
-            ],
-        ),
-        setting(
-            "errors",
-            ["Errors returned as HTTP status codes", "Fehler als HTTP-Status"],
-            [
-                "Comma-separated error numbers, for requests that set httperror. Leave empty for all.",
-                "Fehlernummern für Anfragen mit httperror, durch Kommas getrennt. Leer lassen für alle.",
-            ],
-        ),
+        setting("pagesize", msg::setting_api_page_size, msg::setting_tokens_per_page_unless),
+        setting("errors", msg::setting_errors_returned_as_http, msg::setting_comma_separated_error_numbers),
         setting(
             "license.public_key",
-            ["Subscription public key", "Öffentlicher Schlüssel für Subskriptionen"],
-            ["PEM format. Used to verify subscription files.", "PEM-Format. Dient zur Prüfung der Signatur."],
+            msg::setting_subscription_public_key,
+            msg::setting_pem_format_used_verify,
         )
         .input(Input::Lines),
     ],
@@ -111,19 +71,13 @@ pub(super) const POLICIES_AND_API: Group = Group {
 
 pub(super) const CLUSTER: Group = Group {
     id: "cluster",
-    names: ["Cluster", "Cluster"],
-    description: [
-        "Automatic promotion and removal of nodes.",
-        "Knoten automatisch hochstufen und entfernen.",
-    ],
+    names: msg::common_cluster,
+    description: msg::setting_automatic_promotion_and_removal,
     settings: &[
         setting(
             "autopilot.leader_zone",
-            ["Preferred leader zone", "Bevorzugte Zone des Leaders"],
-            [
-                "Leadership moves to a healthy voter with this node.zone. Leave empty for any zone.",
-                "Ein fehlerfreier Knoten mit dieser node.zone wird Leader. Leer: keine Vorgabe.",
-            ],
+            msg::setting_preferred_leader_zone,
+            msg::setting_leadership_moves_healthy_voter,
         )
         .details(
             "Leadership moves once that node has been healthy for 20 seconds, even after a manual transfer. \
@@ -131,27 +85,18 @@ pub(super) const CLUSTER: Group = Group {
         ),
         setting(
             "autopilot.promote_after",
-            ["Promote new nodes to voters after", "Stimmrecht für neue Knoten nach"],
-            [
-                "How long a new node must be in sync before promotion.",
-                "So lange muss ein Knoten zuvor synchron sein.",
-            ],
+            msg::setting_promote_new_nodes_voters,
+            msg::setting_how_long_new_node,
         )
         .details("A node is in sync while it is reachable and fewer than 100 log entries behind."),
         setting(
             "autopilot.remove_dead_after",
-            ["Remove dead nodes after", "Ausgefallene Knoten entfernen nach"],
-            [
-                "Removal is permanent. Use 0 to never remove nodes.",
-                "Das Entfernen ist endgültig. 0 bedeutet nie.",
-            ],
+            msg::setting_remove_dead_nodes_after,
+            msg::setting_removal_permanent_use_0,
         )
         .details("A node is removed only if a majority of the remaining voters is reachable."),
-        setting(
-            "autopilot.voters_min",
-            ["Minimum voters after removal", "Mindestzahl verbleibender Knoten"],
-            ["", ""],
-        )
-        .details("An unreachable node is removed automatically only if at least this many voters remain."),
+        setting("autopilot.voters_min", msg::setting_minimum_voters_after_removal, Label::EMPTY).details(
+            "An unreachable node is removed automatically only if at least this many voters remain.",
+        ),
     ],
 };

@@ -1,5 +1,7 @@
 //! The groups of settings, in display order.
 
+use tessera_texts::msg;
+
 use super::linotp_compat::LINOTP_COMPAT;
 use super::protection::PROTECTION;
 use super::security::SECURITY;
@@ -26,13 +28,8 @@ pub(crate) const GROUPS: [Group; 18] = [
     system::CLUSTER,
     Group {
         id: "linotp",
-        names: ["LinOTP compatibility", "Aus LinOTP übernommen"],
-        description: [
-            "Most of these settings have no effect in Tessera. LinOTP’s web interface displays them and uses some \
-             as defaults for new tokens.",
-            "Die meisten dieser Einstellungen haben in Tessera keine Wirkung. Die Oberfläche von LinOTP zeigt sie \
-             an und schlägt manche für neue Token vor.",
-        ],
+        names: msg::setting_linotp_compatibility,
+        description: msg::setting_most_these_settings_no,
         settings: &LINOTP_COMPAT,
     },
 ];

@@ -1,24 +1,15 @@
 //! Settings for security notices and the leavers job.
 
+use tessera_texts::msg;
+
 use super::{Group, setting};
 
 pub(super) const NOTICES: Group = Group {
     id: "notices",
-    names: ["Security notices", "Sicherheitshinweise"],
-    description: [
-        "Users get an email when their tokens change.",
-        "Benutzer erhalten eine E-Mail, wenn sich ihre Token ändern.",
-    ],
+    names: msg::setting_security_notices,
+    description: msg::setting_users_get_email_when,
     settings: &[
-        setting(
-            "notifications.events",
-            ["Changes to report", "Gemeldete Änderungen"],
-            [
-                "all, none, or some of added, removed, disabled, enabled, locked, pin",
-                "all, none oder eine Auswahl aus added, removed, disabled, enabled, locked, pin",
-            ],
-        )
-        .details(
+        setting("notifications.events", msg::setting_changes_report, msg::setting_all_none_or_some).details(
             "`added` covers assignment, completed enrollment and a new seed, phone number or address. \
              `removed` covers deletion, unassignment, reassignment and unpairing. `locked` includes locks \
              for unfamiliar networks. One request causes one email per user and event, listing up to ten \
@@ -27,8 +18,8 @@ pub(super) const NOTICES: Group = Group {
         ),
         setting(
             "notifications.per_minute",
-            ["Notices per minute", "Hinweise pro Minute"],
-            ["Stay below your mail server’s limit.", "Bleiben Sie unter dem Limit Ihres Mailservers."],
+            msg::setting_notices_per_minute,
+            msg::setting_stay_below_mail_servers,
         )
         .details(
             "Users' own changes are sent first and bulk changes last. A user gets at most one `locked` \
@@ -41,32 +32,19 @@ pub(super) const NOTICES: Group = Group {
 
 pub(super) const LEAVERS: Group = Group {
     id: "leavers",
-    names: ["Leavers", "Token-Bereinigung"],
-    description: [
-        "The job stops if it would change more than 1 % of the tokens.",
-        "Die Bereinigung hält an, wenn sie mehr als 1 % der Token ändern würde.",
-    ],
+    names: msg::common_leavers,
+    description: msg::setting_job_stops_if_would,
     settings: &[
         setting(
             "leavers.enabled",
-            ["Run the leavers job daily", "Token täglich bereinigen"],
-            [
-                "Disables tokens whose owner no longer exists.",
-                "Deaktiviert Token, deren Besitzer nicht mehr existiert.",
-            ],
+            msg::setting_run_leavers_job_daily,
+            msg::setting_disables_tokens_whose_owner,
         ),
         setting(
             "leavers.unused_after",
-            ["Also disable tokens unused for", "Ungenutzte Token deaktivieren nach"],
-            [
-                "For example 180d, or 0 for never. Login times must be recorded.",
-                "Zum Beispiel 180d, oder 0 für nie. Anmeldezeiten müssen gespeichert werden.",
-            ],
+            msg::setting_also_disable_tokens_unused,
+            msg::setting_for_example_180d_or,
         ),
-        setting(
-            "leavers.remove_after",
-            ["Delete these tokens after", "Diese Token löschen nach"],
-            ["At least 1d, or 0 for never.", "Mindestens 1d, oder 0 für nie."],
-        ),
+        setting("leavers.remove_after", msg::setting_delete_these_tokens_after, msg::setting_at_least_1d_or),
     ],
 };

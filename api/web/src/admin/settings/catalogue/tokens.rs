@@ -1,99 +1,49 @@
 //! Settings for new tokens, lockout and resync.
 
+use tessera_texts::{Label, msg};
+
 use super::{Group, HASHES, Input, setting};
 
 pub(super) const NEW_TOKENS: Group = Group {
     id: "new",
-    names: ["New tokens", "Neue Token"],
-    description: ["Existing tokens are not affected.", "Vorhandene Token bleiben unverändert."],
+    names: msg::setting_new_tokens,
+    description: msg::setting_existing_tokens_not_affected,
     settings: &[
-        setting(
-            "DefaultOtpLen",
-            ["Code length", "Code-Länge"],
-            ["Some apps support only 6 digits.", "Manche Apps unterstützen nur 6 Ziffern."],
-        )
-        .input(Input::Choice(&[("6", ["6", "6"]), ("8", ["8", "8"]), ("10", ["10", "10"])])),
-        setting(
-            "site_name",
-            ["Organization name", "Name der Organisation"],
-            [
-                "Shown in the portal and in emails. Apps show it as the issuer, unless a policy \
-                 overrides it.",
-                "Erscheint im Portal und in E-Mails. Apps zeigen ihn als Aussteller, sofern keine \
-                 Richtlinie anderes festlegt.",
-            ],
-        )
-        .details("A new cluster starts with the domain of its nodes."),
-        setting(
-            "totp.timeStep",
-            ["TOTP time step", "TOTP-Zeitschritt"],
-            ["Most apps support only 30 seconds.", "Die meisten Apps unterstützen nur 30 Sekunden."],
-        )
-        .input(Input::Choice(&[
-            ("30", ["30 seconds", "30 Sekunden"]),
-            ("60", ["60 seconds", "60 Sekunden"]),
-        ])),
-        setting(
-            "totp.hashlib",
-            ["TOTP hash algorithm", "Hash-Algorithmus für TOTP"],
-            ["Used unless the token specifies one.", "Sofern beim Token keiner angegeben ist."],
-        )
-        .input(HASHES),
-        setting(
-            "hotp.hashlib",
-            ["HOTP hash algorithm", "Hash-Algorithmus für HOTP"],
-            ["Used unless the token specifies one.", "Sofern beim Token keiner angegeben ist."],
-        )
-        .input(HASHES),
-        setting(
-            "totp.timeShift",
-            ["TOTP time offset (seconds)", "TOTP-Zeitversatz (Sekunden)"],
-            [
-                "Only for devices that ship with their clock set ahead or behind.",
-                "Nur für Geräte, deren Uhr ab Werk abweicht.",
-            ],
-        ),
+        setting("DefaultOtpLen", msg::common_code_length, msg::setting_some_apps_support_only)
+            .input(Input::Choice(&[("6", msg::setting_6), ("8", msg::setting_8), ("10", msg::setting_10)])),
+        setting("site_name", msg::common_organization_name, msg::setting_shown_in_portal_and)
+            .details("A new cluster starts with the domain of its nodes."),
+        setting("totp.timeStep", msg::setting_totp_time_step, msg::setting_most_apps_support_only)
+            .input(Input::Choice(&[("30", msg::setting_30_seconds), ("60", msg::setting_60_seconds)])),
+        setting("totp.hashlib", msg::setting_totp_hash_algorithm, msg::setting_used_unless_token_specifies)
+            .input(HASHES),
+        setting("hotp.hashlib", msg::setting_hotp_hash_algorithm, msg::setting_used_unless_token_specifies)
+            .input(HASHES),
+        setting("totp.timeShift", msg::setting_totp_time_offset_seconds, msg::setting_only_for_devices_ship),
     ],
 };
 
 pub(super) const LOCKOUT: Group = Group {
     id: "locks",
-    names: ["Lockout and resync", "Sperren und Synchronisieren"],
-    description: ["", ""],
+    names: msg::setting_lockout_and_resync,
+    description: Label::EMPTY,
     settings: &[
         setting(
             "DefaultMaxFailCount",
-            ["Maximum failed attempts", "Maximale Fehlversuche"],
-            [
-                "Applies to new tokens. A token is locked when it reaches its limit.",
-                "Gilt für neue Token. Beim Erreichen des Limits wird das Token gesperrt.",
-            ],
+            msg::common_maximum_failed_attempts,
+            msg::setting_applies_new_tokens_token,
         ),
         setting(
             "DefaultLockEnds",
-            ["Initial lockout duration", "Dauer der ersten Sperre"],
-            ["Repeated lockouts last longer.", "Weitere Sperren dauern länger."],
+            msg::setting_initial_lockout_duration,
+            msg::setting_repeated_lockouts_last_longer,
         ),
         setting(
             "DefaultResetFailCount",
-            ["Reset failed attempts on resync", "Fehlversuche beim Synchronisieren zurücksetzen"],
-            ["Applies to counter-based tokens.", "Gilt für zählerbasierte Token."],
+            msg::setting_reset_failed_attempts_on,
+            msg::setting_applies_counter_based_tokens,
         ),
-        setting(
-            "DefaultCountWindow",
-            ["Look-ahead window", "Zählerfenster"],
-            [
-                "Number of unused codes that can be skipped. Applies to new tokens.",
-                "So viele unbenutzte Codes darf eine Anmeldung überspringen. Gilt für neue Token.",
-            ],
-        ),
-        setting(
-            "DefaultSyncWindow",
-            ["Resync window", "Sync-Fenster"],
-            [
-                "Number of codes checked during a resync. Applies to new tokens.",
-                "So viele Codes werden beim Synchronisieren durchsucht. Gilt für neue Token.",
-            ],
-        ),
+        setting("DefaultCountWindow", msg::common_look_ahead_window, msg::setting_number_unused_codes_can),
+        setting("DefaultSyncWindow", msg::common_resync_window, msg::setting_number_codes_checked_during),
     ],
 };

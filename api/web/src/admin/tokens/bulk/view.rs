@@ -1,9 +1,8 @@
 //! Renders the confirmation for changing several tokens.
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
-use tessera_api_http::say;
 use tessera_core::decide::tokens::consequences::Consequences;
+use tessera_texts::{Label, Language, msg, say};
 
 use crate::components::form::dialog_buttons;
 use crate::components::token::{last_token_notice, undo_notice};
@@ -29,12 +28,12 @@ impl BulkAction {
     }
 
     /// Returns the form value, and the English and German verbs.
-    const fn names(self) -> (&'static str, &'static str, &'static str) {
+    const fn names(self) -> (&'static str, Label) {
         match self {
-            Self::Enable => ("enable", "Enable", "Aktivieren"),
-            Self::Disable => ("disable", "Disable", "Deaktivieren"),
-            Self::Unassign => ("unassign", "Unassign", "Entziehen"),
-            Self::Remove => ("remove", "Delete", "Löschen"),
+            Self::Enable => ("enable", msg::common_enable),
+            Self::Disable => ("disable", msg::common_disable),
+            Self::Unassign => ("unassign", msg::token_unassign),
+            Self::Remove => ("remove", msg::common_delete),
         }
     }
 }
@@ -54,11 +53,13 @@ pub(crate) struct Confirmation<'a> {
 
 impl Confirmation<'_> {
     pub(crate) fn title(&self, language: Language) -> String {
-        let (_, english, german) = self.action.names();
-        let number = language.number(u64::try_from(self.serials.len()).unwrap_or(u64::MAX));
-        let noun = if self.serials.len() == 1 { "token" } else { "tokens" };
-        let german = german.to_lowercase();
-        say!(language, "{english} {number} {noun}?", "{number} Token {german}?")
+        let count = self.serials.len();
+        match self.action {
+            BulkAction::Enable => say!(language, token_enable_count_tokens, count),
+            BulkAction::Disable => say!(language, token_disable_count_tokens, count),
+            BulkAction::Unassign => say!(language, token_unassign_count_tokens, count),
+            BulkAction::Remove => say!(language, token_delete_count_tokens, count),
+        }
     }
 
     fn effects(&self, language: Language) -> Html {
@@ -67,29 +68,26 @@ impl Confirmation<'_> {
             dependent_users.values().filter_map(Option::as_deref).take(MAX_LISTED).collect();
         html! {
             @if self.action == BulkAction::Enable {
-                p { (language.say("These tokens will work again, even if they were disabled to block a user.",
-                    "Diese Token funktionieren danach wieder, auch wenn mit ihnen ein Benutzer gesperrt wurde.")) }
+                p { (language.say(msg::token_these_tokens_will_work)) }
                 @if !kept_disabled.is_empty() {
-                    p { strong { (say!(language, "Lost or unfinished tokens that stay disabled: {0}",
-                        "Verlorene oder nicht eingerichtete Token, die deaktiviert bleiben: {0}", kept_disabled.len())) } }
+                    p { strong { (say!(language, token_lost_or_unfinished_tokens, count = kept_disabled.len())) } }
                 }
             } @else {
                 p {
-                    (language.say("Their owners can no longer use these tokens, and are signed out. ",
-                        "Die Besitzer können diese Token nicht mehr verwenden und werden abgemeldet. "))
+                    (language.say(msg::token_their_owners_can_no))
                     @if self.action != BulkAction::Disable { (last_token_notice(language)) " " }
                     (undo_notice(language, self.undo_days))
                 }
                 @if !dependent_users.is_empty() {
                     p {
-                        strong { (say!(language, "Users left without an enabled token: {0}", "Benutzer, denen kein aktives Token bleibt: {0}", dependent_users.len())) }
+                        strong { (say!(language, token_users_left_without_enabled, count = dependent_users.len())) }
                         @if !names.is_empty() { " (" (names.join(", ")) @if names.len() < dependent_users.len() { ", …" } ")" }
                     }
                 }
                 @if *open_invitations > 0 {
                     p {
-                        strong { (say!(language, "Open invitations that will be revoked: {open_invitations}.", "Offene Einladungen, die widerrufen werden: {open_invitations}.")) }
-                        (language.say(" Undo does not restore them.", " Sie lassen sich nicht wiederherstellen."))
+                        strong { (say!(language, token_open_invitations_will_revoked, open_invitations)) }
+                        (language.say(msg::token_undo_does_not_restore))
                     }
                 }
             }
@@ -97,8 +95,8 @@ impl Confirmation<'_> {
     }
 
     pub(crate) fn render(&self, language: Language) -> Html {
-        let (count, (action, english, german)) = (self.serials.len(), self.action.names());
-        let problem = language.say("The number does not match.", "Die Anzahl stimmt nicht.");
+        let (count, (action, text)) = (self.serials.len(), self.action.names());
+        let problem = language.say(msg::token_number_does_not_match);
         let input =
             html! { input.input name="number" id="number" inputmode="numeric" autocomplete="off" autofocus; };
         let content = html! {
@@ -113,10 +111,10 @@ impl Confirmation<'_> {
                 None => { @for serial in self.serials { (hidden_input("serial[]", serial)) } }
             }
             @if self.action == BulkAction::Remove && count >= CONFIRM_COUNT_THRESHOLD {
-                (field("number", &say!(language, "Type {count} to confirm", "Geben Sie zur Bestätigung {count} ein"), "",
+                (field("number", &say!(language, token_type_count_confirm, count), "",
                     self.count_mismatch.then_some(problem), &input))
             }
-            (dialog_buttons(language, "stop", action, language.say(english, german), self.return_url))
+            (dialog_buttons(language, "stop", action, language.say(text), self.return_url))
         };
         html! {
             div.work.person {

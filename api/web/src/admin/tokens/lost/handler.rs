@@ -13,6 +13,7 @@ use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
+use tessera_texts::msg;
 
 use super::view::{LostForm, Method, replacement_page, title};
 use crate::admin::context::AdminContext;
@@ -134,7 +135,7 @@ async fn submit(call: &Call, ctx: &AdminContext, tokens: &[TokenRow], back: &str
     let (params, language) = (&call.params, ctx.language);
     let selected = params.list("lost");
     let Some(first) = tokens.iter().find(|token| selected.contains(&token.serial.to_string())) else {
-        let problem = language.say("Select at least one method.", "Wählen Sie mindestens eine Methode aus.");
+        let problem = language.say(msg::token_select_at_least_one);
         return Err(invalid(problem));
     };
     let (serial, also) =
@@ -151,10 +152,7 @@ async fn submit(call: &Call, ctx: &AdminContext, tokens: &[TokenRow], back: &str
                 token.state == TokenState::Pending && !known.contains(&token.serial.to_string())
             };
             if first.is_lost() && tokens.iter().any(is_new) {
-                return Err(invalid(language.say(
-                    "A link has already been created, and it still works. Confirm again to replace it.",
-                    "Es wurde bereits ein Link erstellt, der weiterhin gilt. Bestätigen Sie erneut, um ihn zu ersetzen.",
-                )));
+                return Err(invalid(language.say(msg::token_link_already_been_created)));
             }
             let sent = call.run_as_action(ACTION, ReplaceByLink { serial, also }).await?;
             let until = ctx.timestamp(call, sent.expires_at);

@@ -3,21 +3,20 @@
 use std::num::NonZeroU32;
 
 use maud::{Html, html};
-use tessera_api_http::language::Language;
 use tessera_api_http::params::Params;
-use tessera_api_http::say;
 use tessera_core::decide::tokens::losttoken::Replacement;
 use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::time::UnixMillis;
+use tessera_texts::{Language, msg, say};
 
 use crate::components::form::{alert, dialog_buttons, dropdown};
 use crate::components::token::{TokenTypeLabel, state_badge};
 use crate::components::{Form, Note, Tone, button, copyable_secret, field, hidden_input};
 
 pub(super) const fn title(language: Language) -> &'static str {
-    language.say("Lost device", "Verlorenes Gerät")
+    language.say(msg::token_lost_device)
 }
 
 pub(super) struct Method<'a> {
@@ -49,7 +48,7 @@ impl LostForm<'_> {
                 (hidden_input("pending[]", token.serial.as_str()))
             }
             fieldset.stack {
-                legend.label { (language.say("Which methods were on the device?", "Welche Methoden waren auf dem Gerät?")) }
+                legend.label { (language.say(msg::token_which_methods_on_device)) }
                 @for Method { token, kind, is_selected } in &self.methods {
                     label.tick {
                         input type="checkbox" name="lost[]" value=(token.serial.as_str()) checked[*is_selected];
@@ -60,12 +59,11 @@ impl LostForm<'_> {
                         }
                     }
                 }
-                p.soft.small { (language.say("They stop working immediately, and the user is signed out of the portal. Deselect a hardware token that the user still has.",
-                    "Sie werden sofort deaktiviert, und der Benutzer wird vom Portal abgemeldet. Wählen Sie ein Hardware-Token ab, das der Benutzer noch hat.")) }
+                p.soft.small { (language.say(msg::token_they_stop_working_immediately)) }
             }
             (self.replacement(language))
             (self.limits(language))
-            (dialog_buttons(language, "main", "lost", language.say("Confirm the loss", "Verlust bestätigen"), self.back))
+            (dialog_buttons(language, "main", "lost", language.say(msg::token_confirm_loss), self.back))
         };
         html! {
             div.work.undo {
@@ -80,25 +78,19 @@ impl LostForm<'_> {
     }
 
     fn replacement(&self, language: Language) -> Html {
-        let link = ("link", language.say("Send an enrollment link", "Einrichtungslink senden"));
+        let link = ("link", language.say(msg::token_send_enrollment_link));
         let mut options = Vec::from_iter((self.may_enroll && self.has_public_url).then_some(link));
         options.extend([
-            ("password", language.say("Temporary password", "Vorläufiges Passwort")),
-            ("sms", language.say("Temporary codes by SMS", "Vorläufig Codes per SMS")),
-            ("email", language.say("Temporary codes by email", "Vorläufig Codes per E-Mail")),
-            ("none", language.say("No replacement", "Kein Ersatz")),
+            ("password", language.say(msg::token_temporary_password)),
+            ("sms", language.say(msg::token_temporary_codes_by_sms)),
+            ("email", language.say(msg::token_temporary_codes_by_email)),
+            ("none", language.say(msg::token_no_replacement)),
         ]);
-        let mut help = vec![language.say(
-            "Make sure that the lost device no longer receives the user’s email or SMS.",
-            "Stellen Sie sicher, dass das verlorene Gerät keine E-Mails oder SMS mehr empfängt.",
-        )];
-        help.extend((!self.has_public_url).then_some(language.say(
-            "Enrollment links need a public URL, which an Owner sets under Self-service.",
-            "Einrichtungslinks brauchen eine öffentliche URL. Ein Inhaber legt sie unter Self-Service fest.",
-        )));
+        let mut help = vec![language.say(msg::token_make_sure_lost_device)];
+        help.extend((!self.has_public_url).then_some(language.say(msg::token_enrollment_links_need_public)));
         field(
             "type",
-            language.say("Replacement", "Ersatz"),
+            language.say(msg::token_replacement),
             &help.join(" "),
             None,
             &self.choice("type", &options, ""),
@@ -107,18 +99,18 @@ impl LostForm<'_> {
 
     fn limits(&self, language: Language) -> Html {
         let periods = [
-            ("1", language.say("1 hour", "1 Stunde")),
-            ("24", language.say("1 day", "1 Tag")),
-            ("72", language.say("3 days", "3 Tage")),
-            ("240", language.say("10 days", "10 Tage")),
+            ("1", language.say(msg::token_1_hour)),
+            ("24", language.say(msg::token_1_day)),
+            ("72", language.say(msg::token_3_days)),
+            ("240", language.say(msg::token_10_days)),
         ];
         let counts = ["1", "3", "10", "100"].map(|count| (count, count));
         html! {
             fieldset.stack {
-                legend.label { (language.say("Limits for a temporary password or codes", "Limits für vorläufige Passwörter und Codes")) }
+                legend.label { (language.say(msg::token_limits_for_temporary_password)) }
                 div.pair {
-                    (field("valid_hours", language.say("Valid for at most", "Höchstens gültig für"), "", None, &self.choice("valid_hours", &periods, &DEFAULT_VALID_HOURS.to_string())))
-                    (field("max_logins", language.say("Number of logins", "Anzahl der Anmeldungen"), "", None, &self.choice("max_logins", &counts, &DEFAULT_MAX_LOGINS.to_string())))
+                    (field("valid_hours", language.say(msg::token_valid_for_at_most), "", None, &self.choice("valid_hours", &periods, &DEFAULT_VALID_HOURS.to_string())))
+                    (field("max_logins", language.say(msg::token_number_logins), "", None, &self.choice("max_logins", &counts, &DEFAULT_MAX_LOGINS.to_string())))
                 }
             }
         }
@@ -136,29 +128,21 @@ pub(super) fn replacement_page(
     let (serial, is_password) = (&replacement.serial, replacement.token_type == "pw");
     let limit = match max_logins.map(NonZeroU32::get) {
         None => String::new(),
-        Some(1) => language.say(", for one login", ", für eine Anmeldung").to_owned(),
-        Some(count) => say!(language, ", for {count} logins", ", für {count} Anmeldungen"),
+        Some(1) => language.say(msg::token_for_one_login).to_owned(),
+        Some(count) => say!(language, token_for_count_logins, count),
     };
     let text = if is_password {
-        say!(
-            language,
-            "This password replaces the code until {until}{limit} (temporary token {serial}). It will not be shown again.",
-            "Dieses Passwort ersetzt den Code bis {until}{limit} (Token {serial}). Es wird nur einmal angezeigt."
-        )
+        say!(language, token_password_replaces_code_until, until, limit, serial)
     } else {
-        say!(
-            language,
-            "Codes will be sent to the user until {until}{limit} (temporary token {serial}).",
-            "Bis {until} werden stattdessen Codes gesendet{limit} (Token {serial})."
-        )
+        say!(language, token_codes_will_sent_user, until, limit, serial)
     };
-    let summary = language.say("The lost methods are disabled", "Die verlorenen Methoden sind deaktiviert");
+    let summary = language.say(msg::token_lost_methods_disabled);
     html! {
         div.work.person {
             h1 { (title(language)) }
             (Note { tone: Tone::Success, title: summary, text: &text, buttons: None }.banner())
             @if is_password { (copyable_secret(language, replacement.password.expose())) }
-            p { (button("main", back, None, language.say("Done", "Fertig"))) }
+            p { (button("main", back, None, language.say(msg::common_done))) }
         }
     }
 }

@@ -201,7 +201,7 @@ fn the_doctor_reports_a_renamed_group_until_it_is_selected_again() {
     let is_renamed = |finding: &Finding| {
         finding.code == "oidc_group_renamed"
             && finding.names == ["wiki"]
-            && finding.message.english.contains("dialup is now called vpn")
+            && finding.message.to_string().contains("dialup is now called vpn")
     };
     assert!(state.run(&CheckConfiguration).unwrap().iter().any(is_renamed));
     state.run(&SetApplication { groups: groups("vpn"), ..wiki() }).unwrap();
