@@ -56,7 +56,7 @@ pub(crate) async fn ready(call: Call) -> Result<Reply, Failure> {
         Err(problem) => plain_text_reply(format!("{problem}\n"))
             .status(StatusCode::SERVICE_UNAVAILABLE)
             .outcome(ReplyOutcome::Unavailable)
-            .with_error(&Refusal::Unavailable(problem.to_string())),
+            .with_error(&Refusal::Unavailable(problem.to_string().into())),
     })
 }
 

@@ -12,6 +12,8 @@ pub mod upstream_request;
 
 use std::collections::BTreeSet;
 
+use tessera_texts::{Text, text};
+
 pub use self::error_kind::ErrorKind;
 use self::facts::Question;
 use crate::algo::seed::SeedError;
@@ -106,151 +108,183 @@ pub enum Defect {
 
 /// The reason for refusing a request. The `api` crate maps each variant to the error code that clients see.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum Refusal {
-    #[error("Missing parameter: '{0}'")]
     MissingParameter(&'static str),
-    #[error("parameter '{name}': {problem}")]
-    InvalidParameter { name: String, problem: String },
+    InvalidParameter {
+        name: String,
+        problem: Text,
+    },
     /// A well-formed value that cannot be used, such as a name that is taken.
-    #[error("parameter '{name}': {problem}")]
-    UnusableParameter { kind: ErrorKind, name: String, problem: String },
-    #[error("no usable parameter given: expected one of {0}")]
+    UnusableParameter {
+        kind: ErrorKind,
+        name: String,
+        problem: Text,
+    },
     Usage(&'static str),
-    #[error("specify either 'otpkey' or 'genkey', not both")]
     SeedAndGenkey,
-    #[error("no token with serial {0}")]
     UnknownSerial(String),
-    #[error("more than one token matches {0}")]
     AmbiguousSerial(String),
-    #[error("several tokens match this OTP")]
     SeveralTokens,
-    #[error(
-        "no domain is configured for passkeys: set the public URL, selfservice.url, to an https:// URL with a domain name, or fido2_rp_id in an enrollment policy"
-    )]
     NoRelyingParty,
-    #[error("unknown token type '{0}'")]
     UnknownTokenType(String),
-    #[error("token {serial} already exists with type {stored} and cannot be changed to {requested}")]
-    TokenTypeMismatch { serial: String, stored: String, requested: String },
+    TokenTypeMismatch {
+        serial: String,
+        stored: String,
+        requested: String,
+    },
     /// The user given at enrollment or assignment does not exist.
-    #[error("user {login} not found in realm {realm}")]
     UnknownOwner {
         /// The login as the client sent it.
         login: String,
         /// The requested or default realm.
         realm: String,
     },
-    #[error("user {0} not found in any resolver")]
     UnknownUser(String),
-    #[error("the login {0} matches several users")]
     AmbiguousUser(String),
-    #[error("resolver {0} not found")]
     UnknownResolver(String),
     /// Neither user nor serial was given where one is required.
-    #[error("Missing parameter: 'serial' or 'user'")]
     NoSelection,
-    #[error("{operation} is not supported by tokens of type {token_type}")]
-    Unsupported { operation: &'static str, token_type: &'static str },
+    Unsupported {
+        operation: &'static str,
+        token_type: &'static str,
+    },
     /// The client's `Idempotency-Key` was used for another request.
-    #[error("the Idempotency-Key was used for another request within the last {0} seconds")]
     IdempotencyKeyReused(u32),
-    #[error("resolver {0} already exists")]
     ResolverExists(String),
     /// LinOTP's frontend matches this text exactly, including the double space.
-    #[error("The token you want to assign is not contained in your realm!")]
     TokenInOtherRealm,
     /// LinOTP's frontend matches on this exact message.
-    #[error("The token is already assigned to another user.")]
     TokenAlreadyAssigned,
-    #[error("audit/search failed: {0}")]
     AuditSearchFailed(String),
-    #[error("{0}")]
     InvalidSeed(SeedError),
-    #[error("{0}")]
     ResolverFailed(ResolverFailure),
     /// [`ErrorKind::Denied`] with the generic error code.
-    #[error("{0}")]
-    Denied(String),
+    Denied(Text),
     /// [`ErrorKind::Invalid`] with the generic error code.
-    #[error("{0}")]
-    Invalid(String),
+    Invalid(Text),
     /// [`ErrorKind::Conflict`] with the generic error code.
-    #[error("{0}")]
-    Conflict(String),
+    Conflict(Text),
     /// [`ErrorKind::NotFound`] with the generic error code.
-    #[error("{0}")]
-    NotFound(String),
+    NotFound(Text),
     /// [`ErrorKind::Unavailable`] with the generic error code.
-    #[error("{0}")]
-    Unavailable(String),
+    Unavailable(Text),
     /// [`ErrorKind::UpgradePending`] with the generic error code.
-    #[error("{0}")]
-    UpgradePending(String),
+    UpgradePending(Text),
     /// [`ErrorKind::Internal`] with the generic error code.
-    #[error("{0}")]
-    Internal(String),
+    Internal(Text),
     /// [`ErrorKind::Unauthenticated`] with the generic error code.
-    #[error("{0}")]
-    Unauthenticated(String),
+    Unauthenticated(Text),
     /// [`ErrorKind::RateLimited`] with the generic error code.
-    #[error("{0}")]
-    RateLimited(String),
+    RateLimited(Text),
     /// The result of [`Self::about`] and [`Self::reworded`]. To cover it, match on [`Self::kind`].
-    #[error("{message}")]
-    Detailed { kind: ErrorKind, parameter: Option<String>, message: String },
+    Detailed {
+        kind: ErrorKind,
+        parameter: Option<String>,
+        message: Text,
+    },
     /// Denied by a policy.
-    #[error("{0}")]
-    NotAllowed(String),
-    #[error("{0}")]
-    TooManyTokens(String),
-    #[error("{0}")]
-    TooManyTokensOfType(String),
+    NotAllowed(Text),
+    TooManyTokens(Text),
+    TooManyTokensOfType(Text),
     /// The realm has reached a policy's token limit. Administrators get [`Self::NotAllowed`] instead.
-    #[error("{0}")]
-    RealmFull(String),
+    RealmFull(Text),
     /// The limit on prompts or messages for this user has been reached.
-    #[error("too many {0} were sent to this user; try again later")]
     QuotaExceeded(&'static str),
     /// The session is missing or does not permit this action.
-    #[error("No valid session")]
     NoSession,
-    #[error("The policy settings do not allow you to do this until you verify your second factor again")]
     StepUpRequired,
     /// The session's second factor is too weak for this change. The text describes one that would do.
-    #[error("The policy settings do not allow you to do this until you verify {0}")]
     OtherFactorRequired(String),
-    #[error("Error: {0}")]
-    InvalidPin(String),
-    #[error("'{0}' is not a valid policy name: only letters, digits and '_' are allowed")]
+    InvalidPin(Text),
     InvalidPolicyName(String),
+}
+
+impl From<&Refusal> for Text {
+    fn from(refusal: &Refusal) -> Self {
+        match refusal {
+            Refusal::MissingParameter(name) => text!(error_missing_parameter_name, name),
+            Refusal::InvalidParameter { name, problem } => text!(error_parameter_name_problem, name, problem),
+            Refusal::UnusableParameter { name, problem, .. } => {
+                text!(error_parameter_name_problem, name, problem)
+            }
+            Refusal::Usage(names) => text!(error_no_usable_parameter_given, names),
+            Refusal::SeedAndGenkey => text!(error_specify_either_otpkey_or),
+            Refusal::UnknownSerial(serial) => text!(error_no_token_with_serial, serial),
+            Refusal::AmbiguousSerial(serial) => text!(error_more_than_one_token, serial),
+            Refusal::SeveralTokens => text!(error_several_tokens_match_otp),
+            Refusal::NoRelyingParty => text!(error_no_domain_configured_for),
+            Refusal::UnknownTokenType(name) => text!(error_unknown_token_type_name, name),
+            Refusal::TokenTypeMismatch { serial, stored, requested } => {
+                text!(error_token_serial_already_exists, serial, stored, requested)
+            }
+            Refusal::UnknownOwner { login, realm } => text!(error_user_login_not_found, login, realm),
+            Refusal::UnknownUser(login) => text!(error_user_login_not_found_in, login),
+            Refusal::AmbiguousUser(login) => text!(error_login_login_matches_several, login),
+            Refusal::UnknownResolver(name) => text!(error_resolver_name_not_found, name),
+            Refusal::NoSelection => text!(error_missing_parameter_serial_or),
+            Refusal::Unsupported { operation, token_type } => {
+                text!(error_operation_not_supported_by, operation, token_type)
+            }
+            Refusal::IdempotencyKeyReused(seconds) => text!(error_idempotency_key_used_for, seconds),
+            Refusal::ResolverExists(name) => text!(error_resolver_name_already_exists, name),
+            Refusal::TokenInOtherRealm => text!(error_token_want_assign_not),
+            Refusal::TokenAlreadyAssigned => text!(error_token_already_assigned_another),
+            Refusal::AuditSearchFailed(cause) => text!(error_audit_search_failed_cause, cause),
+            Refusal::InvalidSeed(error) => error.into(),
+            Refusal::ResolverFailed(failure) => failure.to_string().into(),
+            Refusal::Denied(text)
+            | Refusal::Invalid(text)
+            | Refusal::Conflict(text)
+            | Refusal::NotFound(text)
+            | Refusal::Unavailable(text)
+            | Refusal::UpgradePending(text)
+            | Refusal::Internal(text)
+            | Refusal::Unauthenticated(text)
+            | Refusal::RateLimited(text)
+            | Refusal::NotAllowed(text)
+            | Refusal::TooManyTokens(text)
+            | Refusal::TooManyTokensOfType(text)
+            | Refusal::RealmFull(text)
+            | Refusal::Detailed { message: text, .. } => text.clone(),
+            Refusal::QuotaExceeded(messages) => text!(error_too_many_messages_sent, messages),
+            Refusal::NoSession => text!(error_no_valid_session),
+            Refusal::StepUpRequired => text!(error_policy_settings_do_not_allow_do),
+            Refusal::OtherFactorRequired(factor) => {
+                text!(error_policy_settings_do_not_allow_do_until, factor)
+            }
+            Refusal::InvalidPin(problem) => text!(error_error_problem, problem),
+            Refusal::InvalidPolicyName(name) => text!(error_name_not_valid_policy, name),
+        }
+    }
 }
 
 impl Refusal {
     /// Rejects a change that does not fit into one log entry.
     #[must_use]
     pub fn too_large() -> Self {
-        Self::Invalid("the change is too large for one transaction; reduce the number of tokens or items that it affects".into())
+        Self::Invalid(text!(error_change_too_large_for))
     }
 
     #[must_use]
-    pub fn invalid(name: impl Into<String>, problem: impl Into<String>) -> Self {
+    pub fn invalid(name: impl Into<String>, problem: impl Into<Text>) -> Self {
         Self::InvalidParameter { name: name.into(), problem: problem.into() }
     }
 
     #[must_use]
-    pub fn unusable(kind: ErrorKind, name: &str, problem: String) -> Self {
+    pub fn unusable(kind: ErrorKind, name: &str, problem: Text) -> Self {
         Self::UnusableParameter { kind, name: name.to_owned(), problem }
     }
 
     /// Names the request parameter at fault, and keeps the kind and text. The result has the generic error code.
     #[must_use]
     pub fn about(self, parameter: &str) -> Self {
-        Self::Detailed { kind: self.kind(), parameter: Some(parameter.to_owned()), message: self.to_string() }
+        Self::Detailed { kind: self.kind(), parameter: Some(parameter.to_owned()), message: (&self).into() }
     }
 
     /// Replaces the text, and keeps only the kind. The result has the generic error code.
     #[must_use]
-    pub const fn reworded(&self, message: String) -> Self {
+    pub const fn reworded(&self, message: Text) -> Self {
         Self::Detailed { kind: self.kind(), parameter: None, message }
     }
 
@@ -264,7 +298,7 @@ impl Refusal {
         }
         let (start, _) = text.split_at(text.floor_char_boundary(KEPT_BYTES));
         let (_, end) = text.split_at(text.floor_char_boundary(text.len() - KEPT_BYTES));
-        self.reworded(format!("{start}…{end}"))
+        self.reworded(format!("{start}…{end}").into())
     }
 
     #[must_use]

@@ -319,7 +319,7 @@ impl From<TokenError> for Stop {
             | TokenError::Digits(_)
             | TokenError::Length(_)
             | TokenError::Info(_)
-            | TokenError::Unusable(_) => Refusal::Conflict(cause.to_string()).into(),
+            | TokenError::Unusable(_) => Refusal::Conflict(cause.to_string().into()).into(),
         }
     }
 }

@@ -249,11 +249,11 @@ pub(crate) async fn deny(call: &Call, denial: AccessError, errors: HttpErrors<'_
             (Refusal::NoSession, StatusCode::UNAUTHORIZED)
         }
         AccessError::NotAuthenticated => {
-            (Refusal::Unauthenticated(NOT_AUTHENTICATED.to_owned()), StatusCode::UNAUTHORIZED)
+            (Refusal::Unauthenticated(NOT_AUTHENTICATED.into()), StatusCode::UNAUTHORIZED)
         }
         AccessError::OutOfScope(name) => {
             let problem = format!("API key '{name}' lacks the scope required for this call");
-            (Refusal::NotAllowed(problem), StatusCode::FORBIDDEN)
+            (Refusal::NotAllowed(problem.into()), StatusCode::FORBIDDEN)
         }
     };
     let serial = call.params.text("serial").unwrap_or_default().to_owned();

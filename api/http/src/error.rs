@@ -116,8 +116,8 @@ impl Failure {
     }
 
     /// A failure of this node alone. Its status makes clients try another node.
-    pub const fn unavailable_here(cause: String) -> Self {
-        Self::Status { refusal: Refusal::Unavailable(cause), status: StatusCode::SERVICE_UNAVAILABLE }
+    pub fn unavailable_here(cause: String) -> Self {
+        Self::Status { refusal: Refusal::Unavailable(cause.into()), status: StatusCode::SERVICE_UNAVAILABLE }
     }
 
     /// Sets the reply `id` to 0, as a few LinOTP endpoints do.
@@ -200,7 +200,7 @@ mod tests {
         let text = String::new;
         for (refusal, number) in [
             (Refusal::MissingParameter("serial"), 905),
-            (Refusal::InvalidParameter { name: text(), problem: text() }, -311),
+            (Refusal::InvalidParameter { name: text(), problem: text().into() }, -311),
             (Refusal::Usage("pin"), 77),
             (Refusal::SeedAndGenkey, 344),
             (Refusal::UnknownSerial(text()), 1102),
@@ -214,10 +214,10 @@ mod tests {
             (Refusal::NoSelection, 1212),
             (Refusal::Unsupported { operation: "setPin", token_type: "HMAC" }, -311),
             (Refusal::IdempotencyKeyReused(60), -311),
-            (Refusal::Invalid(text()), -311),
-            (Refusal::NotAllowed(text()), 410),
-            (Refusal::TooManyTokens(text()), 411),
-            (Refusal::TooManyTokensOfType(text()), 412),
+            (Refusal::Invalid(text().into()), -311),
+            (Refusal::NotAllowed(text().into()), 410),
+            (Refusal::TooManyTokens(text().into()), 411),
+            (Refusal::TooManyTokensOfType(text().into()), 412),
             (Refusal::NoRelyingParty, 1901),
             (Refusal::InvalidPolicyName(text()), 8888),
         ] {
@@ -228,7 +228,7 @@ mod tests {
     #[test]
     fn generic_errors_have_no_code_prefix() {
         assert_eq!(message(&Refusal::MissingParameter("serial")), "ERR905: Missing parameter: 'serial'");
-        assert_eq!(message(&Refusal::Invalid("no".to_owned())), "no");
+        assert_eq!(message(&Refusal::Invalid("no".into())), "no");
     }
 
     #[test]

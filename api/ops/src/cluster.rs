@@ -25,7 +25,7 @@ pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
     let to = requested.map_or_else(|| node.newest_key(), KeyId);
     node.check_key_on_all_nodes(to)
         .await
-        .map_err(|problem| Failure::Unaudited(Refusal::Conflict(problem)))?;
+        .map_err(|problem| Failure::Unaudited(Refusal::Conflict(problem.into())))?;
     Ok((call.run(SwitchKey { to }).await?, to))
 }
 
@@ -67,12 +67,12 @@ fn node_failure(call: &Call, node: u64, reason: impl std::fmt::Display) -> Failu
     if nodes(&*call.shared.node.store().view()).nodes.contains_key(&node) {
         return audited_failure(reason);
     }
-    Refusal::NotFound(reason.to_string()).about("node").into()
+    Refusal::NotFound(reason.to_string().into()).about("node").into()
 }
 
 /// Wraps a reason in a refusal that will be audited.
 fn audited_failure(reason: impl std::fmt::Display) -> Failure {
-    Refusal::Conflict(reason.to_string()).into()
+    Refusal::Conflict(reason.to_string().into()).into()
 }
 
 /// Formats a list of node IDs: "node 3", "nodes 1 and 3".

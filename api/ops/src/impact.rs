@@ -12,7 +12,7 @@ use tessera_core::decide::impact::{Draft, DraftChange, Effect, EvaluateImpact, I
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
 use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
-use tessera_texts::Language;
+use tessera_texts::{Language, text};
 
 const AUDIT_ACTION: &str = "config/preview";
 const WEEK_MS: u64 = 7 * 24 * 3_600_000;
@@ -47,7 +47,7 @@ pub async fn check_factors<R: Request>(
         Some(((effect, service), people)) => {
             let problem = wording::group(Language::En, *effect, service, people.len());
             let problem =
-                format!("{}; use --enforce to apply the change anyway", problem.trim_end_matches(['.', ':']));
+                text!(impact_trim_end_matches_use, trim_end_matches = problem.trim_end_matches(['.', ':']));
             Err(Refusal::Conflict(problem).into())
         }
         None => Ok(()),

@@ -42,7 +42,7 @@ pub fn describe(outcome: &Outcome, language: Language) -> String {
 pub fn rejection_text(rejection: &Rejection, language: Language) -> String {
     match rejection {
         Rejection::Reason(reason) => reason_label(language, *reason).to_owned(),
-        Rejection::Error(refusal) => refusal.to_string(),
+        Rejection::Error(refusal) => language.localize(&refusal.into()),
     }
 }
 

@@ -20,6 +20,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::RealmName;
 use tessera_node::{ImportJob, ImportJobError, Node, RunError};
+use tessera_texts::{Text, text};
 use tokio::sync::OwnedSemaphorePermit;
 
 use self::preview::PreviewRow;
@@ -193,13 +194,13 @@ pub enum ReadError {
     /// An error that is always reported as JSON.
     Json(Refusal),
     /// An error that is reported in the reply format that the request asked for.
-    Formatted(String),
+    Formatted(Text),
 }
 
 impl ReadError {
-    pub fn into_text(self) -> String {
+    pub fn into_text(self) -> Text {
         match self {
-            Self::Json(refusal) => refusal.to_string(),
+            Self::Json(refusal) => (&refusal).into(),
             Self::Formatted(text) => text,
         }
     }
@@ -209,7 +210,7 @@ impl ReadError {
 pub fn decode_file(params: &Params, content: Vec<u8>) -> Result<SecretText, ReadError> {
     let text =
         offload_if_large(content.len(), || decode_text(content, params.text("encoding").unwrap_or_default()));
-    text.map(SecretText::new).map_err(|problem| ReadError::Formatted(problem.to_string()))
+    text.map(SecretText::new).map_err(|problem| ReadError::Formatted((&problem).into()))
 }
 
 /// Reads the import options for this format.
@@ -219,12 +220,12 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
         None => OwnerMode::default(),
         Some(name) => OwnerMode::find(name).ok_or_else(|| {
             let modes = OwnerMode::ALL.map(OwnerMode::name).join(", ");
-            ReadError::Formatted(format!("owners must be one of {modes}"))
+            ReadError::Formatted(format!("owners must be one of {modes}").into())
         })?,
     };
     let start_date = params.text("startdate").unwrap_or_default();
     if etoken::parse_start_date(start_date).is_none() {
-        return Err(ReadError::Formatted("invalid start date; use the format 2013-03-12".to_owned()));
+        return Err(ReadError::Formatted(text!(import_invalid_start_date_use)));
     }
     let options = Options {
         hashlib: params.text("aladdin_hashlib").unwrap_or_default().to_owned(),
@@ -237,7 +238,7 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
             .flag("nonstandard")
             .map_err(ReadError::Json)?
             .unwrap_or(format.is_from_linotp()),
-        table: table_options(params).map_err(|refusal| ReadError::Formatted(refusal.to_string()))?,
+        table: table_options(params).map_err(|refusal| ReadError::Formatted((&refusal).into()))?,
         updates: params.flag("update").map_err(ReadError::Json)?.unwrap_or(false),
         allows_empty: false,
     };
@@ -253,7 +254,7 @@ fn token_model(params: &Params) -> Result<TokenModel, ReadError> {
         None => None,
         Some("totp") => Some(true),
         Some("hotp") => Some(false),
-        Some(_) => return Err(ReadError::Formatted("tokentype must be hotp or totp".to_owned())),
+        Some(_) => return Err(ReadError::Formatted("tokentype must be hotp or totp".into())),
     };
     Ok(TokenModel { is_time_based, digits: params.number("otplen").map_err(ReadError::Json)? })
 }
@@ -264,8 +265,9 @@ fn pskc_protection(params: &mut Params) -> Result<KeyProtection, ReadError> {
     let password = params.take_secret("pskc_password");
     let key = params.take_secret("pskc_preshared");
     // A missing parameter is reported here with the generic error code instead of the usual code 905.
-    let missing =
-        |name| ReadError::Json(Refusal::Invalid(Refusal::MissingParameter(name).to_string()).about(name));
+    let missing = |name| {
+        ReadError::Json(Refusal::Invalid(Refusal::MissingParameter(name).to_string().into()).about(name))
+    };
     let kind = kind.ok_or_else(|| missing("pskc_type"))?;
     let password = password.ok_or_else(|| missing("pskc_password"))?;
     let key = key.ok_or_else(|| missing("pskc_preshared"))?;
@@ -273,7 +275,7 @@ fn pskc_protection(params: &mut Params) -> Result<KeyProtection, ReadError> {
         "plain" => Ok(KeyProtection::Plain),
         "key" => Ok(KeyProtection::Key(key)),
         "password" => Ok(KeyProtection::Password(password)),
-        _ => Err(ReadError::Formatted("pskc_type must be one of plain, key, password".to_owned())),
+        _ => Err(ReadError::Formatted("pskc_type must be one of plain, key, password".into())),
     }
 }
 

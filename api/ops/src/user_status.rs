@@ -10,6 +10,7 @@ use tessera_core::decide::rollout::user_list::{
 };
 use tessera_core::decide::user_status::UserStatus;
 use tessera_core::decision::Refusal;
+use tessera_texts::text;
 
 pub const AUDIT_ACTION: &str = "admin/userstatus";
 
@@ -55,7 +56,7 @@ pub fn methods(row: &UserRow) -> Vec<&'static str> {
 pub async fn export(call: Call, request: ListUserStatus) -> Result<Reply, Failure> {
     let (page, pinned) = call.audited_as(AUDIT_ACTION).run_list(request).await?;
     if let Some(name) = page.unavailable_resolvers.union(&page.truncated_resolvers).next() {
-        return Err(Refusal::Unavailable(format!("failed to list all users of resolver {name}")).into());
+        return Err(Refusal::Unavailable(text!(user_statu_failed_list_all_users, name)).into());
     }
     let header = ["username", "realm", "name", "email", "status", "methods", "last_login"].map(str::to_owned);
     let no_login = if page.records_last_login { "" } else { "not recorded" };

@@ -1,6 +1,7 @@
 //! Parsing and generation of hex-encoded seeds.
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
+use tessera_texts::{Text, text};
 use zeroize::Zeroizing;
 
 use crate::algo::HashAlgorithm;
@@ -11,17 +12,25 @@ use crate::secret::random::Random;
 pub const HEX_DIGITS_MAX: usize = 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum SeedError {
     /// This message must match LinOTP's, because scripts depend on it.
-    #[error("The provided token seed contains non-hexadecimal characters")]
     NotHex,
-    #[error("the token seed has an odd number of hexadecimal digits")]
     OddLength,
     /// Nothing remains after spaces and hyphens are removed.
-    #[error("the token seed is empty")]
     Empty,
-    #[error("the token seed is longer than {HEX_DIGITS_MAX} hexadecimal digits")]
     TooLong,
+}
+
+impl From<&SeedError> for Text {
+    fn from(error: &SeedError) -> Self {
+        match error {
+            SeedError::NotHex => text!(error_provided_token_seed_contains),
+            SeedError::OddLength => text!(error_token_seed_odd_number),
+            SeedError::Empty => text!(error_token_seed_empty),
+            SeedError::TooLong => text!(error_token_seed_longer_than, hex_digits_max = HEX_DIGITS_MAX),
+        }
+    }
 }
 
 /// Removes spaces and hyphens, and checks that only hex digits remain. An odd number of digits is allowed.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use data_encoding::BASE64;
+use tessera_texts::{Text, text};
 
 use crate::record::{OwnerHead, TokenType};
 use crate::state::StateRead;
@@ -32,17 +33,25 @@ pub struct License {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum LicenseError {
     /// A BEGIN or END line is missing.
-    #[error("the line '{0}' is missing")]
     MissingMarker(&'static str),
     /// A line without `=`.
-    #[error("line {0} has no '='")]
     Entry(usize),
-    #[error("expected at least 10 entries, found {0}")]
     TooFewEntries(usize),
-    #[error("the signature is not valid base64")]
     InvalidSignature,
+}
+
+impl From<&LicenseError> for Text {
+    fn from(error: &LicenseError) -> Self {
+        match error {
+            LicenseError::MissingMarker(line) => text!(error_line_line_missing, line),
+            LicenseError::Entry(line) => text!(error_line_line_no, line),
+            LicenseError::TooFewEntries(found) => text!(error_expected_at_least_10, found),
+            LicenseError::InvalidSignature => text!(error_signature_not_valid_base64),
+        }
+    }
 }
 
 /// The number of users or tokens that a subscription covers.

@@ -4,6 +4,8 @@
 
 pub mod recheck;
 
+use tessera_texts::text;
+
 use super::admins::local_accounts::audit_name;
 use super::admins::session::{AuthenticatedAdmin, admit_without_password};
 use crate::configuration::Configuration;
@@ -89,7 +91,7 @@ impl<E: SelfServiceAction> Request for InAdminSignIn<E> {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let user = find_administrator(cx, &self.administrator)?;
         if user.is_none() && cx.resolver_unavailable {
-            return Err(Refusal::Unavailable("the resolver is unavailable".to_owned()).into());
+            return Err(Refusal::Unavailable(text!(error_resolver_unavailable)).into());
         }
         let user =
             user.filter(|_| self.action.is_allowed_at(SessionStage::Password)).ok_or(Refusal::NoSession)?;

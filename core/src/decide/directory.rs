@@ -18,6 +18,8 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use crate::context::Context;
 use crate::decision::availability::{Availability, Outage};
 use crate::decision::facts::{Answer, LongList, Question, SearchTerm, SerialPage};
@@ -194,7 +196,7 @@ pub(crate) fn search_resolver(
 ) -> Result<Availability<Vec<Arc<UserEntry>>>, Stop> {
     if terms.iter().map(|term| term.field.len() + term.pattern.len()).sum::<usize>() > SEARCH_BYTES_MAX {
         return Err(
-            Refusal::Invalid(format!("a user search may have at most {SEARCH_BYTES_MAX} bytes")).into()
+            Refusal::Invalid(text!(error_user_search_may_at, search_bytes_max = SEARCH_BYTES_MAX)).into()
         );
     }
     if !is_narrow_search(terms) {

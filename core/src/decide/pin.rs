@@ -1,5 +1,7 @@
 //! Splits the submitted credential into PIN and OTP, and checks the PIN.
 
+use tessera_texts::text;
+
 use super::auth_context::AuthContext;
 use super::foreign_pin::{self, VerifiedPins};
 use super::password::{self, PasswordResult};
@@ -41,7 +43,7 @@ pub fn otp_pin_mode(
     for serial in serials {
         let Some(token) = cx.view.token(serial) else { continue };
         if token.owner.is_none() && token.realms.len() > 1 {
-            let text = format!("token {serial} is in several realms, but one dedicated realm is required");
+            let text = text!(error_token_serial_in_several, serial);
             return Err(Refusal::Conflict(text).into());
         }
     }
@@ -52,9 +54,7 @@ pub fn otp_pin_mode(
     match modes.split_first() {
         Some((mode, others)) if others.iter().all(|other| other == mode) => Ok(*mode),
         None => Ok(OtpPinMode::default()),
-        Some(_) => {
-            Err(Refusal::Conflict("the token's realms have different `otppin` policies".to_owned()).into())
-        }
+        Some(_) => Err(Refusal::Conflict(text!(error_tokens_realms_different_otppin)).into()),
     }
 }
 

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::directory::{LoginMatch, UserLookup, groups, match_login, user_by_id, user_by_login};
 use crate::context::Context;
 use crate::context::entry_rules::Authorization;
@@ -144,7 +146,7 @@ impl Directory for Context<'_> {
                 groups::matches_condition(self, resolver, &entry, group, effect)
             }
             None if effect.needs_proof(false) && self.is_inconclusive(name, user.login)? => {
-                Err(Refusal::Unavailable(format!("failed to check group {} in resolver {name}", group.name))
+                Err(Refusal::Unavailable(text!(error_failed_check_group_group, group = group.name, name))
                     .into())
             }
             Some(_) | None => Ok(false),
@@ -201,10 +203,8 @@ pub(crate) fn local_time(cx: &mut Context<'_>) -> WallTime {
 
 /// Parses the `client` value that an administrator entered for a simulated request.
 pub(crate) fn parse_simulated_client(text: &str) -> Result<RequestClient, Refusal> {
-    RequestClient::parse(text).ok_or_else(|| {
-        Refusal::Invalid(format!("the client address '{text}' is not an IP address, nas:IDENTIFIER, or both"))
-            .about("client")
-    })
+    RequestClient::parse(text)
+        .ok_or_else(|| Refusal::Invalid(text!(error_client_address_text_not, text)).about("client"))
 }
 
 /// Parses a client address. Returns `None` for the node's own requests, which have no client address.
@@ -214,9 +214,7 @@ fn parse_client(text: &str) -> Result<Option<IpAddr>, Refusal> {
     }
     match text.parse::<IpAddr>() {
         Ok(address) => Ok(Some(address.to_canonical())),
-        Err(_) => {
-            Err(Refusal::Invalid(format!("the client address '{text}' is not an IP address")).about("client"))
-        }
+        Err(_) => Err(Refusal::Invalid(text!(error_client_address_text_not_ip, text)).about("client")),
     }
 }
 
@@ -247,9 +245,10 @@ pub(crate) fn named_value<T: ActionValue>(
         let conflict = format!("policies {policy} and {other} conflict on {name}");
         // Either restriction may be the one for this client.
         if subject.is_client_unreadable && is_restriction(scope, name) {
-            return Err(
-                Refusal::Conflict(format!("{conflict}, and the client's address is unreadable")).into()
-            );
+            return Err(Refusal::Conflict(
+                format!("{conflict}, and the client's address is unreadable").into(),
+            )
+            .into());
         }
         cx.note(&format!("{conflict}; using {policy}"));
     }
@@ -308,7 +307,7 @@ pub(crate) fn value_for_token(
             .iter()
             .map(|(url, realms)| format!("{} in {}", mask(url, Syntax::Text), realms.join(", ")))
             .collect();
-        let text = format!("the token's realms have different values for {name}: {}", conflicts.join("; "));
+        let text = text!(error_tokens_realms_different_values, name, conflicts = conflicts.join("; "));
         return Err(Refusal::Conflict(text).into());
     }
     Ok(found.into_keys().next())

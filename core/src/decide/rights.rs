@@ -17,6 +17,8 @@ pub mod token_selection;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use self::token_selection::Selection;
 use super::policy_lookup::{PolicyTarget, subject};
 use crate::context::Context;
@@ -107,7 +109,7 @@ pub(crate) fn visible_realms(
     }
     if result.is_empty() && !requested.is_empty() {
         let names: Vec<&str> = requested.iter().map(RealmName::as_str).collect();
-        let text = format!("these realms do not exist or you cannot access them: {}", names.join(", "));
+        let text = text!(error_these_realms_do_not, names = names.join(", "));
         return Err(Refusal::NotAllowed(text).into());
     }
     Ok(result)
@@ -221,7 +223,7 @@ impl GrantedRealms {
 }
 
 pub(crate) fn permission_denied(action: &str, description: &str) -> Stop {
-    Refusal::NotAllowed(format!("you do not have the '{action}' permission for {description}")).into()
+    Refusal::NotAllowed(text!(error_do_not_action_permission, action, description)).into()
 }
 
 /// Requires permission for an action in `realm`, or in all realms if `realm` is `None`.

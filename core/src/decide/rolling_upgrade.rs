@@ -1,5 +1,7 @@
 //! Keeps new keys and records out of the log until every member can decode them, so that no rule needs a gate.
 
+use tessera_texts::text;
+
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::record::{FORMAT_LEVEL, Key, Record};
@@ -22,16 +24,12 @@ pub(super) fn check_writes(cx: &mut Context<'_>, is_conversion: bool) -> Result<
     if view.written_keys().any(|key| key.is_new() || becomes_misread(key))
         || view.pending_records().any(|(_, record)| record.is_new())
     {
-        return Err(Refusal::UpgradePending(
-            "this change has to wait until all nodes are upgraded".to_owned(),
-        )
-        .into());
+        return Err(Refusal::UpgradePending(text!(error_change_wait_until_all)).into());
     }
     for key in view.written_keys().filter(|_| !is_conversion).cloned().collect::<Vec<_>>() {
         if with_exception(cx, &key)?.is_some() {
-            let problem = "until all nodes are upgraded, a connection to another machine must name its `sslmode`, \
-                           `START_TLS` or `allow_unsigned`, because their defaults differ";
-            return Err(Refusal::UpgradePending(problem.to_owned()).into());
+            let problem = text!(error_until_all_nodes_upgraded);
+            return Err(Refusal::UpgradePending(problem).into());
         }
     }
     Ok(())

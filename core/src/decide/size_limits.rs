@@ -3,6 +3,8 @@
 //! Individual requests may impose lower limits. An oversized value that is already stored is accepted as long as
 //! it does not grow, so that its record remains editable.
 
+use tessera_texts::text;
+
 use crate::context::view::View;
 use crate::decision::Refusal;
 use crate::record::{
@@ -63,7 +65,7 @@ fn check(new: &dyn Fn(FieldVisitor<'_>), stored: &dyn Fn(FieldVisitor<'_>)) -> R
             was_already_too_long |= stored_name == name && stored_length >= length;
         });
         if !was_already_too_long {
-            let problem = format!("the value is {length} bytes long, but the limit is {limit}");
+            let problem = text!(error_value_length_bytes_long, length, limit);
             result = Err(Refusal::invalid(name.chars().take(NAME_MAX).collect::<String>(), problem));
         }
     });

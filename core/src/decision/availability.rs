@@ -4,13 +4,15 @@
 //! that did not have the name. If it then fails, it counts as a guess only if some secret was compared and did not match
 //! (`LoginObservations::is_outage`).
 
+use tessera_texts::text;
+
 use crate::decision::Refusal;
 pub use crate::resolver::failure::Outage;
 
 impl Outage {
     /// Fails a request that cannot do without the answer. `operation` completes "failed to".
     pub(crate) fn refusal(&self, operation: &str) -> Refusal {
-        Refusal::Unavailable(format!("failed to {operation}: {self}"))
+        Refusal::Unavailable(text!(error_failed_operation_cause, operation, cause = self))
     }
 }
 
@@ -42,7 +44,5 @@ impl<T> Availability<T> {
 }
 
 pub(crate) fn unknown_membership(resolver: &str, group: &str) -> Refusal {
-    Refusal::Conflict(format!(
-        "failed to apply a policy: resolver {resolver} cannot read all of the user's groups, so membership in {group} is unknown"
-    ))
+    Refusal::Conflict(text!(error_failed_apply_policy_resolver, resolver, group))
 }

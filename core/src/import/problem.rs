@@ -2,78 +2,94 @@
 
 use std::borrow::Cow;
 
+use tessera_texts::{Text, text};
+
 use crate::algo::seed::SeedError;
 use crate::decision::Refusal;
 
 /// Why a row was skipped or failed. Common cases have their own variants, so that the admin UI can translate them.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum ImportProblem {
-    #[error("no key")]
     NoKey,
-    #[error("no serial number")]
     NoSerial,
-    #[error("the serial or seed is missing")]
     NoSerialOrSeed,
-    #[error("fewer than six columns")]
     TooFewColumns,
-    #[error("a quote is not closed, or does not enclose its whole value")]
     BrokenQuotes,
-    #[error("the columns may be separated by {0:?} or by {1:?}; pass --delimiter")]
     AmbiguousDelimiter(char, char),
-    #[error(
-        "the row has {found} columns, but line {first_line} has {expected}; quote values that contain the delimiter, \
-         and start comments with #"
-    )]
-    Width { found: usize, expected: usize, first_line: usize },
-    #[error("static passwords cannot be imported")]
+    Width {
+        found: usize,
+        expected: usize,
+        first_line: usize,
+    },
     StaticPassword,
-    #[error("the OTP length is not a number")]
     InvalidOtpLength,
-    #[error("the time step is not a number")]
     InvalidTimeStep,
-    #[error("the counter is not a number")]
     InvalidCounter,
-    #[error("the file contains no tokens")]
     NoTokens,
     /// Holds the name of the format that the file probably has.
-    #[error("the file appears to be in {0} format; select that format")]
     WrongFormat(&'static str),
-    #[error("unknown token type; expected hotp, totp or ocra2")]
     UnknownTokenType,
-    #[error("unknown hash algorithm; expected sha1, sha256 or sha512")]
     UnknownHash,
-    #[error("{}", SeedError::NotHex)]
     SeedNotHex,
-    #[error("a later line overwrites the same YubiKey slot")]
     SlotOverwritten,
-    #[error(
-        "user {login} not found in realm {realm}; if users log in without the domain part, use \
-         owners=without-domain (--owners without-domain)"
-    )]
-    UnknownOwnerWithDomain { login: String, realm: String },
-    #[error(
-        "column '{name}' is unknown; dismiss it with --column 'ignore={name}', or read it with --column \
-         'FIELD={name}', where FIELD is one of {fields}"
-    )]
-    UnknownColumn { name: String, fields: String },
-    #[error("no column is named {0}; pass --column {0}=NAME")]
+    UnknownOwnerWithDomain {
+        login: String,
+        realm: String,
+    },
+    UnknownColumn {
+        name: String,
+        fields: String,
+    },
     MissingColumn(&'static str),
     /// Holds the fields in the default order.
-    #[error(
-        "the row is neither a known header nor in the order {0}; add a header with such names, or pass --column \
-         FIELD=NAME or --column 'FIELD=column N'"
-    )]
     NoHeader(String),
-    #[error("the token already exists with another seed; import with --update to replace it")]
     OtherSeed,
-    #[error("the token already exists with {0}; import with --update to apply the file's values")]
     OtherParameters(String),
-    #[error(
-        "the token already exists with another PIN; change that on the token, or keep it with --owners ignored"
-    )]
     OtherPin,
-    #[error("{0}")]
     Other(Cow<'static, str>),
+}
+
+impl From<&ImportProblem> for Text {
+    fn from(error: &ImportProblem) -> Self {
+        match error {
+            ImportProblem::NoKey => text!(import_no_key),
+            ImportProblem::NoSerial => text!(import_no_serial_number),
+            ImportProblem::NoSerialOrSeed => text!(import_serial_or_seed_missing),
+            ImportProblem::TooFewColumns => text!(import_fewer_than_six_columns),
+            ImportProblem::BrokenQuotes => text!(import_quote_not_closed_or),
+            ImportProblem::AmbiguousDelimiter(one, other) => {
+                text!(import_columns_may_separated_by, one = format!("{one:?}"), other = format!("{other:?}"))
+            }
+            ImportProblem::Width { found, expected, first_line } => {
+                text!(import_row_found_columns_but, found, first_line, expected)
+            }
+            ImportProblem::StaticPassword => text!(import_static_passwords_cannot_imported),
+            ImportProblem::InvalidOtpLength => text!(import_otp_length_not_number),
+            ImportProblem::InvalidTimeStep => text!(import_time_step_not_number),
+            ImportProblem::InvalidCounter => text!(import_counter_not_number),
+            ImportProblem::NoTokens => text!(import_file_contains_no_tokens),
+            ImportProblem::WrongFormat(name) => text!(import_file_appears_in_name, name),
+            ImportProblem::UnknownTokenType => text!(import_unknown_token_type_expected),
+            ImportProblem::UnknownHash => text!(import_unknown_hash_algorithm_expected),
+            ImportProblem::SeedNotHex => (&SeedError::NotHex).into(),
+            ImportProblem::SlotOverwritten => text!(import_later_line_overwrites_same),
+            ImportProblem::UnknownOwnerWithDomain { login, realm } => {
+                text!(import_user_login_not_found, login, realm)
+            }
+            ImportProblem::UnknownColumn { name, fields } => {
+                text!(import_column_name_unknown_dismiss, name, fields)
+            }
+            ImportProblem::MissingColumn(field) => text!(import_no_column_named_field_pass, field),
+            ImportProblem::NoHeader(order) => text!(import_row_neither_known_header_nor, order),
+            ImportProblem::OtherSeed => text!(import_token_already_exists_with_another),
+            ImportProblem::OtherParameters(differences) => {
+                text!(import_token_already_exists_with_differences, differences)
+            }
+            ImportProblem::OtherPin => text!(import_token_already_exists_with_another_pin),
+            ImportProblem::Other(text) => text.to_string().into(),
+        }
+    }
 }
 
 impl From<&'static str> for ImportProblem {

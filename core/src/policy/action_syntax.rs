@@ -7,6 +7,8 @@
 
 use std::collections::BTreeMap;
 
+use tessera_texts::text;
+
 /// The value of an action as written. Its meaning depends on the action's type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RawValue {
@@ -37,13 +39,19 @@ impl RawValue {
 pub struct ActionMap(BTreeMap<Box<str>, RawValue>);
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", tessera_texts::Text::from(self))]
 pub enum ActionParseError {
-    #[error(
-        "unclosed quote ({0}); to use this character in a value, enclose the value in the other kind of quotes"
-    )]
     UnclosedQuote(char),
-    #[error("'{0}' appears twice with different values")]
     ConflictingValues(Box<str>),
+}
+
+impl From<&ActionParseError> for tessera_texts::Text {
+    fn from(error: &ActionParseError) -> Self {
+        match error {
+            ActionParseError::UnclosedQuote(quote) => text!(error_unclosed_quote_quote_use, quote),
+            ActionParseError::ConflictingValues(name) => text!(error_name_appears_twice_with, name),
+        }
+    }
 }
 
 impl ActionMap {

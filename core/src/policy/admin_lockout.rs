@@ -1,18 +1,28 @@
 //! Detects policy changes that would leave no administrator able to change the configuration.
 
+use tessera_texts::{Text, text};
+
 use super::scope::Scope;
 use super::set::Policy;
 
 /// Why a change to a system policy may lock administrators out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum Lockout {
-    #[error("the policy has no user")]
     NoUser,
-    #[error("the policy has no realm")]
     NoRealm,
     /// No administrator would be able to change the configuration.
-    #[error("no active system policy with the action 'write' or '*' would remain")]
     NoWriter,
+}
+
+impl From<&Lockout> for Text {
+    fn from(error: &Lockout) -> Self {
+        match error {
+            Lockout::NoUser => text!(error_policy_no_user),
+            Lockout::NoRealm => text!(error_policy_no_realm),
+            Lockout::NoWriter => text!(error_no_active_system_policy),
+        }
+    }
 }
 
 /// Checks whether a change to a system policy could lock administrators out.

@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use tessera_texts::{Text, text};
+
 use super::set::Policy;
 use super::validate::normalize_active;
 use crate::record::PolicyV1;
@@ -13,34 +15,58 @@ const KEYS: [&str; 8] = ["action", "scope", "realm", "user", "time", "client", "
 
 /// An error in a policy file. Line numbers are 1-based.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum ImportError {
-    #[error("the file contains no policies")]
     Empty,
     /// The line is not a section, an assignment or a comment.
-    #[error("line {0}: expected [name], key = value, or a comment")]
     InvalidLine(usize),
     /// A `key = value` line appears before the first section header.
-    #[error("line {0}: expected a [name] section before this line")]
     NoSection(usize),
     /// A duplicate section or key.
-    #[error("line {line}: '{name}' appears twice")]
-    Duplicate { line: usize, name: String },
-    #[error("line {line}: unknown key '{key}', expected one of {known}", known = KEYS.join(", "))]
-    Unknown { line: usize, key: String },
+    Duplicate {
+        line: usize,
+        name: String,
+    },
+    Unknown {
+        line: usize,
+        key: String,
+    },
     /// `active` is not a boolean.
-    #[error("line {line}: {problem}")]
-    InvalidActiveValue { line: usize, problem: String },
-    #[error("line {0}: use straight quotation marks, \" or '")]
+    InvalidActiveValue {
+        line: usize,
+        problem: String,
+    },
     CurlyQuotes(usize),
     /// A closing quote is missing or is followed by extra text.
-    #[error("line {0}: the quotation marks do not match")]
     InvalidQuoting(usize),
     /// A `#` that may begin either a comment or a part of the value.
-    #[error("line {0}: quote a value that contains #, and put a comment on its own line")]
     UnquotedHashSign(usize),
     /// A section without a required key.
-    #[error("policy {policy} has no {key}")]
-    Missing { policy: String, key: &'static str },
+    Missing {
+        policy: String,
+        key: &'static str,
+    },
+}
+
+impl From<&ImportError> for Text {
+    fn from(error: &ImportError) -> Self {
+        match error {
+            ImportError::Empty => text!(error_file_contains_no_policies),
+            ImportError::InvalidLine(line) => text!(error_line_line_expected_name, line),
+            ImportError::NoSection(line) => text!(error_line_line_expected_name_section, line),
+            ImportError::Duplicate { line, name } => text!(error_line_line_name_appears, line, name),
+            ImportError::Unknown { line, key } => {
+                text!(error_line_line_unknown_key, line, key, known = KEYS.join(", "))
+            }
+            ImportError::InvalidActiveValue { line, problem } => {
+                text!(error_line_line_problem, line, problem)
+            }
+            ImportError::CurlyQuotes(line) => text!(error_line_line_use_straight, line),
+            ImportError::InvalidQuoting(line) => text!(error_line_line_quotation_marks, line),
+            ImportError::UnquotedHashSign(line) => text!(error_line_line_quote_value, line),
+            ImportError::Missing { policy, key } => text!(error_policy_policy_no_key, policy, key),
+        }
+    }
 }
 
 #[must_use]

@@ -6,6 +6,8 @@ mod priority;
 
 use std::net::IpAddr;
 
+use tessera_texts::text;
+
 pub use self::admission::Authorization;
 use super::action_syntax::RawValue;
 use super::catalogue::Action;
@@ -318,15 +320,12 @@ fn wrong_type_error<T: ActionValue>(policy: &Policy, action: &str, raw: &RawValu
         RawValue::Off => "false",
         RawValue::Text(text) => text,
     };
-    Refusal::Conflict(format!(
-        "policy {}: the value of {action} is {displayed}, but must be of type {kind}",
-        policy.name
-    ))
-    .into()
+    Refusal::Conflict(text!(error_policy_name_value_action, name = policy.name, action, displayed, kind))
+        .into()
 }
 
 fn invalid_policy_error(policy: &Policy, error: &ColumnError) -> Stop {
-    Refusal::Conflict(format!("policy {} cannot be applied: {error}", policy.name)).into()
+    Refusal::Conflict(text!(error_policy_name_cannot_applied, name = policy.name, error)).into()
 }
 
 impl Policy {

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use tessera_texts::{Text, text};
+
 use super::action_syntax::{ActionMap, ActionParseError};
 use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
 use super::catalogue::{self, Action};
@@ -70,15 +72,23 @@ pub(super) fn none_as_empty(text: &str) -> &str {
 
 /// A parse error in one column of a stored policy. Any lookup that evaluates this column fails.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum ColumnError {
-    #[error("action: {0}")]
     Action(#[from] ActionParseError),
-    #[error("user: {0}")]
     User(#[from] InvalidUser),
-    #[error("client: {0}")]
     Client(#[from] InvalidClient),
-    #[error("time: {0}")]
     Time(#[from] InvalidTime),
+}
+
+impl From<&ColumnError> for Text {
+    fn from(error: &ColumnError) -> Self {
+        match error {
+            ColumnError::Action(problem) => text!(error_action_problem, problem = Text::from(problem)),
+            ColumnError::User(problem) => text!(error_user_problem, problem = Text::from(problem)),
+            ColumnError::Client(client) => text!(error_client_problem, problem = Text::from(client)),
+            ColumnError::Time(problem) => text!(error_time_problem, problem = Text::from(problem)),
+        }
+    }
 }
 
 #[derive(Clone, Debug)]

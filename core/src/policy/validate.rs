@@ -1,5 +1,7 @@
 //! Validation of policies before they are stored.
 
+use tessera_texts::{Text, text};
+
 use super::action_syntax::{ActionMap, RawValue};
 use super::catalogue::authentication::{AUTH_CACHE, OTP_SEPARATOR};
 use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
@@ -13,17 +15,34 @@ use crate::record::PolicyV1;
 use crate::settings::parse_switch;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum InvalidAction {
     /// The scope does not exist.
-    #[error("unknown scope '{0}'")]
     Scope(Box<str>),
     /// The action does not exist in the scope.
-    #[error("unknown action '{action}' in scope {scope}")]
-    Unknown { scope: Scope, action: Box<str> },
-    #[error("action '{0}' needs a value: use {0}=...")]
+    Unknown {
+        scope: Scope,
+        action: Box<str>,
+    },
     MissingValue(&'static str),
-    #[error("action '{action}' cannot be '{value}': expected {expected}")]
-    InvalidValue { action: &'static str, value: Box<str>, expected: Box<str> },
+    InvalidValue {
+        action: &'static str,
+        value: Box<str>,
+        expected: Box<str>,
+    },
+}
+
+impl From<&InvalidAction> for Text {
+    fn from(error: &InvalidAction) -> Self {
+        match error {
+            InvalidAction::Scope(name) => text!(error_unknown_scope_name, name),
+            InvalidAction::Unknown { scope, action } => text!(error_unknown_action_action_in, action, scope),
+            InvalidAction::MissingValue(action) => text!(error_action_action_needs_value, action),
+            InvalidAction::InvalidValue { action, value, expected } => {
+                text!(error_action_action_cannot_value, action, value, expected)
+            }
+        }
+    }
 }
 
 /// An invalid `active` or `time` column.

@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use tessera_texts::Language;
+use tessera_texts::{Label, Language, msg};
 
 use super::leavers::parse_period;
 use super::notifications::is_event_list;
@@ -70,8 +70,7 @@ pub fn has_path(url: &str) -> bool {
     base_url(url.trim()).and_then(Url::parse).is_some_and(|url| !url.tail.is_empty())
 }
 
-pub const PATH_PROBLEM: &str =
-    "the public URL must not have a path, because the web pages work only at the root of a host";
+pub const PATH_PROBLEM: Label = msg::error_public_url_must_not;
 
 /// Parses an address with an optional port, quotes and brackets.
 #[must_use]

@@ -4,6 +4,8 @@
 
 use std::ops::Range;
 
+use tessera_texts::text;
+
 use crate::decision::Refusal;
 use crate::secret::url_password::{SECRET_MASK, UrlParts};
 
@@ -87,10 +89,7 @@ pub(crate) fn unmask<'a>(
 }
 
 pub(crate) fn secret_required(field: &str) -> Refusal {
-    Refusal::Invalid(format!(
-        "'{field}' needs its secret, because none is stored or the connection settings have changed"
-    ))
-    .about(field)
+    Refusal::Invalid(text!(error_field_needs_secret_because, field)).about(field)
 }
 
 fn is_listed(list: &str, word: &str) -> bool {

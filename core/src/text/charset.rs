@@ -3,26 +3,28 @@
 use std::borrow::Cow;
 
 use encoding_rs::{Encoding, UTF_8};
+use tessera_texts::{Text, text};
 use zeroize::Zeroizing;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum EncodingError {
-    #[error(
-        "line {0} is not valid UTF-8; save the file as UTF-8 or specify its encoding, for example \
-         encoding=windows-1252 (--encoding windows-1252) for Windows ANSI"
-    )]
     NotUtf8(usize),
-    #[error(
-        "the file contains NUL characters; if it is UTF-16, pass encoding=utf-16le (--encoding utf-16le)"
-    )]
     Nul,
     /// The content does not match the declared encoding.
-    #[error("the file is not valid {0}")]
     Mismatch(&'static str),
-    #[error(
-        "unknown encoding '{0}'; supported encodings include utf-8, utf-16, windows-1252, iso-8859-15 and macintosh"
-    )]
     Unknown(String),
+}
+
+impl From<&EncodingError> for Text {
+    fn from(error: &EncodingError) -> Self {
+        match error {
+            EncodingError::NotUtf8(line) => text!(error_line_line_not_valid, line),
+            EncodingError::Nul => text!(error_file_contains_nul_characters),
+            EncodingError::Mismatch(encoding) => text!(error_file_not_valid_encoding, encoding),
+            EncodingError::Unknown(name) => text!(error_unknown_encoding_name_supported, name),
+        }
+    }
 }
 
 /// Decodes UTF-8, falling back to Windows-1252. Clients that claim to send Latin-1 send Windows-1252 in practice.

@@ -1,5 +1,7 @@
 //! `dpw`: a password that changes every day.
 
+use tessera_texts::text;
+
 use super::{
     Attempt, LoginModes, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
     seed_text,
@@ -30,7 +32,8 @@ impl TokenRules for Dpw {
         let seed = request.seed.provided.clone().ok_or(Refusal::MissingParameter("otpkey"))?;
         let digits = request.otplen.unwrap_or_else(|| cx.view.configuration().settings.default_digits());
         if !DIGITS.contains(&digits) {
-            let problem = format!("{digits} is not between {} and {}", DIGITS.start(), DIGITS.end());
+            let problem =
+                text!(error_digits_not_between_start, digits, start = DIGITS.start(), end = DIGITS.end());
             return Err(Refusal::invalid("otplen", problem).into());
         }
         draft.token.digits = digits;

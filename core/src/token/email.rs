@@ -3,6 +3,7 @@
 //! Each OTP is valid only for the challenge that triggered it.
 
 use serde_json::Value;
+use tessera_texts::text;
 
 use super::hmac::{hotp_for_token, is_last_used_otp};
 use super::sms::{HASH, code, non_blank, sent_challenge, set_seed};
@@ -40,8 +41,9 @@ impl TokenRules for Email {
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let address = non_blank(request.email_address.as_deref());
         // LinOTP does not use its missing-parameter error code here.
-        let address = address
-            .ok_or_else(|| Refusal::Invalid(format!("Missing parameter: '{ADDRESS}'")).about(ADDRESS))?;
+        let address = address.ok_or_else(|| {
+            Refusal::Invalid(text!(error_missing_parameter_address, address = ADDRESS)).about(ADDRESS)
+        })?;
         set_seed(cx, request, draft)?;
         draft.token.info.insert(ADDRESS.into(), InfoValue::Text(address.into()));
         Ok(())

@@ -2,6 +2,8 @@
 //!
 //! [`crate::decide::login::attempt`] updates the target token during a login.
 
+use tessera_texts::{Text, text};
+
 use super::{
     Attempt, LoginModes, NewChallenge, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
 };
@@ -30,13 +32,13 @@ impl TokenRules for Forward {
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        let invalid = |problem: &str| Stop::from(Refusal::invalid(FORWARD_SERIAL, problem));
+        let invalid = |problem: Text| Stop::from(Refusal::invalid(FORWARD_SERIAL, problem));
         let requested = request.forward_serial.as_deref().filter(|serial| !serial.is_empty());
         let serial = Serial::from(requested.ok_or(Refusal::MissingParameter(FORWARD_SERIAL))?);
         require_forward_target_permission(cx, &serial)?;
-        let target = cx.view.token(&serial).ok_or_else(|| invalid("there is no token with this serial"))?;
+        let target = cx.view.token(&serial).ok_or_else(|| invalid(text!(error_there_no_token_with)))?;
         if target.token_type == TokenType::Forward {
-            return Err(invalid("the target must not be another forward token"));
+            return Err(invalid(text!(error_target_must_not_another)));
         }
         draft.token.digits = target.digits;
         draft.token.info.insert(FORWARD_SERIAL.into(), InfoValue::Text(serial.as_str().into()));
@@ -54,7 +56,7 @@ impl TokenRules for Forward {
 
     /// Issues a challenge for the target token and adds that token's details.
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
-        let refuse = |error: TokenError| Stop::from(Refusal::Conflict(error.to_string()));
+        let refuse = |error: TokenError| Stop::from(Refusal::Conflict(error.to_string().into()));
         let Some(Target { serial, token, .. }) = find(cx, trigger.token).map_err(refuse)? else {
             return Err(refuse(TokenError::Unusable("not a forward token")));
         };

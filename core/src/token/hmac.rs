@@ -1,5 +1,7 @@
 //! `hmac`: event-based OTP, RFC 4226.
 
+use tessera_texts::text;
+
 use super::{
     Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, ResyncUpdate, TokenDraft, TokenError,
     TokenRules, UriNames, Verification, seed_text,
@@ -190,7 +192,7 @@ pub(super) fn check_uri_digits(token: &TokenV1) -> Result<(), Refusal> {
     if matches!(token.digits, 6 | 8) {
         return Ok(());
     }
-    Err(Refusal::invalid("otplen", format!("must be 6 or 8, not {}", token.digits)))
+    Err(Refusal::invalid("otplen", text!(error_must_6_or_8, digits = token.digits)))
 }
 
 /// Builds the `otpauth` URI for an OATH token.

@@ -278,7 +278,7 @@ fn parse_challenge_data(data: &str) -> Result<ChallengeData, TokenError> {
 
 /// Decrypts the token's key, refusing the request if the key is unusable.
 fn decrypt_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zeroizing<Vec<u8>>, Stop> {
-    let refuse = |problem: String| Stop::from(Refusal::Conflict(problem));
+    let refuse = |problem: String| Stop::from(Refusal::Conflict(problem.into()));
     let text = seed_text(cx.facts.keyring, serial, token).map_err(|cause| match cause {
         TokenError::Seal(error) => error.into(),
         TokenError::NoSeed

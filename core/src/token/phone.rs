@@ -28,7 +28,7 @@ pub(super) fn set_state(info: &mut TokenInfo, state: &str) {
 }
 
 pub(super) fn phone_refusal(problem: PhoneError) -> Stop {
-    Refusal::Invalid(problem.to_string()).into()
+    Refusal::Invalid(problem.to_string().into()).into()
 }
 
 /// Returns a disabled copy of the token, ready to be paired again. The token still counts as a second factor.
@@ -75,13 +75,13 @@ impl Callback {
             if text.len() > max {
                 let text =
                     format!("policy action {}: the phone app accepts at most {max} bytes", action.name);
-                return Err(Refusal::Conflict(text).into());
+                return Err(Refusal::Conflict(text.into()).into());
             }
         }
         if found.url.is_none() && found.sms.is_none() {
             let other = sms.map_or(String::new(), |sms| format!(" or {}", sms.name));
             let text = format!("an authentication policy must set {}{other}", url.name);
-            return Err(Refusal::Conflict(text).into());
+            return Err(Refusal::Conflict(text.into()).into());
         }
         Ok(found)
     }

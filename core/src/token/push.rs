@@ -137,7 +137,7 @@ impl TokenRules for Push {
 
     fn pair(&self, _: &mut Context<'_>, token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
         if uses_privacyidea_app(&token.info) {
-            return Err(Refusal::Conflict("the token uses the privacyIDEA Authenticator".to_owned()).into());
+            return Err(Refusal::Conflict("the token uses the privacyIDEA Authenticator".into()).into());
         }
         linotp::pair(token, paired)
     }

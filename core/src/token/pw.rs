@@ -4,6 +4,7 @@
 //! A migrated token has the old server's hash instead, until its first login.
 
 use data_encoding::HEXLOWER;
+use tessera_texts::text;
 
 use super::{
     Attempt, LoginModes, OTP_PROMPT, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
@@ -143,7 +144,7 @@ fn length(password: &SecretText) -> Result<u32, Refusal> {
     match length {
         0 => Err(Refusal::MissingParameter("otpkey")),
         1..=LENGTH_MAX => Ok(length),
-        _ => Err(Refusal::invalid("otpkey", format!("the password must not exceed {LENGTH_MAX} characters"))),
+        _ => Err(Refusal::invalid("otpkey", text!(error_password_must_not_exceed, length_max = LENGTH_MAX))),
     }
 }
 

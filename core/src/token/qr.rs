@@ -64,7 +64,7 @@ impl TokenRules for Qr {
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if !matches!(state(&draft.token.info), "" | URL_SENT) {
             let text = format!("token {} is already paired: unpair it first", draft.serial);
-            return Err(Refusal::Conflict(text).into());
+            return Err(Refusal::Conflict(text.into()).into());
         }
         let callback = Callback::from_policies(
             cx,
@@ -117,7 +117,7 @@ impl TokenRules for Qr {
             return Ok(token.clone());
         }
         if state(&token.info) != URL_SENT {
-            return Err(Refusal::Conflict("the token is already paired".to_owned()).into());
+            return Err(Refusal::Conflict("the token is already paired".into()).into());
         }
         let mut token = token.clone();
         token.info.insert(TOKEN_ID.into(), InfoValue::Integer(paired.token_id.into()));

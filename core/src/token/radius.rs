@@ -1,6 +1,7 @@
 //! `radius`: like `remote`, but OTPs are verified by a RADIUS server.
 
 use data_encoding::HEXLOWER;
+use tessera_texts::text;
 
 use super::remote::{Upstream, remote_transaction_id, set};
 use super::{Attempt, TokenDraft, TokenError, seed_text};
@@ -32,7 +33,7 @@ impl Upstream for Radius {
         let user = user.as_deref().ok_or(Refusal::MissingParameter(USER))?;
         let secret = secret.as_ref().ok_or(Refusal::MissingParameter(SECRET))?;
         if host_and_port(server).is_none() {
-            return Err(Refusal::invalid(SERVER, "expected host or host:port"));
+            return Err(Refusal::invalid(SERVER, text!(error_expected_host_or_host)));
         }
         let info = &mut draft.token.info;
         if allows_unsigned.is_some() || token_info::text(info, SERVER) != Some(server) {

@@ -7,6 +7,7 @@
 //! in the token info.
 
 use serde_json::{Value, json};
+use tessera_texts::text;
 
 use super::{
     Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
@@ -130,10 +131,10 @@ impl Upstream for Remote {
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
         let is_url = |url: &str| Url::parse(url).is_some_and(|url| url.is_http());
         if !split_server_list(server).all(is_url) || split_server_list(server).next().is_none() {
-            return Err(Refusal::invalid(SERVER, "expected one or more space-separated https:// URLs"));
+            return Err(Refusal::invalid(SERVER, text!(error_expected_one_or_more_space)));
         }
         if is_sealed(server) || masking::has_mask(server, Syntax::Text) {
-            let problem = "the URL contains a masked password; enter the real password again";
+            let problem = text!(error_url_contains_masked_password);
             return Err(Refusal::invalid(SERVER, problem));
         }
         // Discard the previous enrollment's password, so that it is never used with a different server.

@@ -1,5 +1,7 @@
 //! Validation and generation of token serial numbers.
 
+use tessera_texts::{Text, text};
+
 use crate::context::view::View;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
@@ -20,12 +22,12 @@ const TRIES_PER_NUMBER: u64 = 16;
 
 /// Validates a serial number. `*` is forbidden because it would act as a wildcard wherever the serial is used.
 pub fn parse(text: &str) -> Result<Serial, Refusal> {
-    let refuse = |problem: &str| Err(Refusal::invalid("serial", problem));
+    let refuse = |problem: Text| Err(Refusal::invalid("serial", problem));
     if text.chars().count() > LENGTH_MAX {
-        return refuse("longer than 40 characters");
+        return refuse(text!(error_longer_than_40_characters));
     }
     if text.chars().any(|c| c == '*' || c.is_control()) {
-        return refuse("'*' and control characters are not allowed");
+        return refuse(text!(error_and_control_characters_not));
     }
     Ok(Serial::from(text))
 }

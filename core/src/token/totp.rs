@@ -1,5 +1,7 @@
 //! `totp`: time-based OTP, RFC 6238.
 
+use tessera_texts::text;
+
 use super::hmac::{hotp_for_attempt, oath_uri, parse_seed, seed_len, set_oath_params};
 use super::{
     Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
@@ -170,7 +172,8 @@ impl TokenRules for Totp {
         if !matches!(seconds, 30 | 60) {
             return Err(invalid_step(seconds));
         }
-        let old = stored_step(token).map_err(|error| Refusal::Conflict(error.to_string()))?.unwrap_or(30);
+        let old =
+            stored_step(token).map_err(|error| Refusal::Conflict(error.to_string().into()))?.unwrap_or(30);
         let rescaled = u128::from(usage.next_counter) * u128::from(old) / u128::from(seconds);
         usage.next_counter = u64::try_from(rescaled).unwrap_or(u64::MAX);
         // Discard the resync state, which is based on the old step length.
@@ -186,7 +189,8 @@ impl TokenRules for Totp {
         names: UriNames<'_>,
         _: u64,
     ) -> Result<Option<SecretText>, Refusal> {
-        let step = stored_step(token).map_err(|error| Refusal::Invalid(error.to_string()))?.unwrap_or(30);
+        let step =
+            stored_step(token).map_err(|error| Refusal::Invalid(error.to_string().into()))?.unwrap_or(30);
         if !matches!(step, 30 | 60) {
             return Err(invalid_step(step));
         }
@@ -256,7 +260,7 @@ fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verificatio
 const INVALID_STEP: InvalidTokenInfo = InvalidTokenInfo { key: "timeStep", expected: "a number of seconds" };
 
 fn invalid_step(seconds: u64) -> Refusal {
-    Refusal::invalid("timeStep", format!("must be 30 or 60, not {seconds}"))
+    Refusal::invalid("timeStep", text!(error_must_30_or_60, seconds))
 }
 
 /// Returns the token's own time step in seconds, at least 1.

@@ -84,7 +84,7 @@ impl TokenRules for U2f {
         let info = &trigger.token.info;
         let registration = token_info::text(info, KEY_HANDLE).zip(token_info::text(info, APP_ID));
         let Some((handle, app_id)) = registration else {
-            return Err(Refusal::Conflict("the security key is not registered yet".to_owned()).into());
+            return Err(Refusal::Conflict("the security key is not registered yet".into()).into());
         };
         let challenge = challenge_text(&cx.random.bytes());
         let settings = cx.view.configuration();
@@ -178,20 +178,20 @@ fn app_id(cx: &mut Context<'_>, request: &Init, token: &TokenV1) -> Result<Strin
         match (&found, configured) {
             (Some(one), Some(other)) if *one != other => {
                 let text = format!("the token's realms have different values for u2f_app_id: {one}, {other}");
-                return Err(Refusal::Conflict(text).into());
+                return Err(Refusal::Conflict(text.into()).into());
             }
             (_, Some(configured)) => found = Some(configured),
             (_, None) => {}
         }
     }
-    let missing = || Refusal::Conflict("an enrollment policy must set u2f_app_id".to_owned());
+    let missing = || Refusal::Conflict("an enrollment policy must set u2f_app_id".into());
     Ok(found.ok_or_else(missing)?.trim().to_owned())
 }
 
 fn begin(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
     if draft.token.info.contains_key(KEY_HANDLE) {
         let text = format!("token {} already has a key: enroll another token", draft.serial);
-        return Err(Refusal::Conflict(text).into());
+        return Err(Refusal::Conflict(text.into()).into());
     }
     let app_id = app_id(cx, request, &draft.token)?;
     let challenge = challenge_text(&cx.random.bytes());
@@ -248,7 +248,7 @@ fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Resul
     let pending = token_info::text(info, CHALLENGE).zip(token_info::text(info, APP_ID));
     let Some((challenge, app_id)) = pending else {
         let text = format!("no registration is pending for token {}", draft.serial);
-        return Err(Refusal::Conflict(text).into());
+        return Err(Refusal::Conflict(text.into()).into());
     };
     let (challenge, app_id) = (challenge.to_owned(), app_id.to_owned());
     let facets = facets(cx, draft.token.realms.first())?;

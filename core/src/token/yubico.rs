@@ -3,6 +3,7 @@
 use data_encoding::BASE64;
 use hmac::{Hmac, Mac};
 use sha1::Sha1;
+use tessera_texts::text;
 use zeroize::Zeroizing;
 
 use super::{
@@ -39,7 +40,7 @@ impl TokenRules for Yubico {
         let id = request.yubico_id.as_deref().ok_or(Refusal::MissingParameter(TOKEN_ID))?;
         let id: String = id.chars().take(ID_CHARS).collect();
         if id.chars().count() < ID_CHARS {
-            let problem = format!("expected the first {ID_CHARS} characters of an OTP");
+            let problem = text!(error_expected_first_id_chars, id_chars = ID_CHARS);
             return Err(Refusal::invalid(TOKEN_ID, problem).into());
         }
         draft.token.info.insert(TOKEN_ID.into(), InfoValue::Text(id.into()));

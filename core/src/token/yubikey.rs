@@ -3,6 +3,7 @@
 //! A YubiKey slot in OATH-HOTP mode is an ordinary `hmac` token, whose serial begins with `UBOM`.
 
 use data_encoding::HEXLOWER;
+use tessera_texts::text;
 use zeroize::Zeroizing;
 
 use super::hmac::parse_seed;
@@ -53,7 +54,7 @@ impl TokenRules for Yubikey {
             None => return Err(Refusal::MissingParameter("otpkey").into()),
         };
         if key.expose().len() != 2 * KEY_BYTES {
-            return Err(Refusal::invalid("otpkey", "the AES key must be 32 hexadecimal digits").into());
+            return Err(Refusal::invalid("otpkey", text!(error_aes_key_must_32)).into());
         }
         // The key may have changed, so discard the data stored for the old one.
         draft.usage.info.remove(PRIVATE_ID);
@@ -154,7 +155,7 @@ fn otp_length(requested: Option<u32>, public_id: Option<&str>) -> Result<u32, Re
         };
     };
     if !is_modhex(id) || id.len() > PUBLIC_ID_MAX {
-        return Err(Refusal::invalid(PUBLIC_ID, "expected at most 32 modhex characters (cbdefghijklnrtuv)"));
+        return Err(Refusal::invalid(PUBLIC_ID, text!(error_expected_at_most_32)));
     }
     Ok(u32::try_from(OTP_CHARS + id.len()).unwrap_or(u32::MAX))
 }

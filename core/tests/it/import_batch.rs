@@ -311,5 +311,5 @@ fn import_into_unknown_realm_is_rejected() {
     let rows = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED}\n"));
     let request = ImportBatch { realm: Some(RealmName::from("nowhere")), ..batch(&rows) };
     let Err(Refusal::Invalid(text)) = state.run(&request) else { panic!("not refused") };
-    assert!(text.starts_with("target realm could not be assigned"), "{text}");
+    assert!(text.to_string().starts_with("target realm could not be assigned"), "{text}");
 }

@@ -214,6 +214,9 @@ common_sign_out = Abmelden
 common_pin_set = PIN gesetzt
 common_my_codes_dont_work = Meine Codes werden abgelehnt
 common_use_my_passkey = Passkey verwenden
+common_unknown_action_action = unbekannte Aktion „{ $action }“
+common_unknown_action = unbekannte Aktion
+common_application_name_not_found = Anwendung { $name } nicht gefunden
 
 ## Action
 
@@ -429,6 +432,7 @@ api_key_90_days = 90 Tage
 api_key_1_year = 1 Jahr
 api_key_3_years = 3 Jahre
 api_key_no_expiry = Unbefristet
+api_key_api_key_name_not = API-Schlüssel „{ $name }“ nicht gefunden
 
 ## App
 
@@ -618,6 +622,7 @@ app_defaults_clients_nas_identifier = Leer lassen, um den des Clients zu verwend
 app_log_in = Anmelden
 app_test_login_at_name = Anmeldung bei { $name } testen
 app_second_step_required = Zweiter Schritt nötig
+app_radius_client_id_not = RADIUS-Client { $id } nicht gefunden
 
 ## Audit
 
@@ -1158,6 +1163,11 @@ cluster_restart_node_and_will = Starten Sie den Knoten neu; er synchronisiert si
 cluster_if_zone_fails_cluster = Fällt diese Zone aus, geht das Quorum verloren. Verteilen Sie die Knoten auf drei Zonen.
 cluster_check_autopilot_leader_zone = Prüfen Sie autopilot.leader_zone und node.zone in der Konfiguration der Knoten.
 cluster_synchronize_hosts_clock_with = Synchronisieren Sie die Uhr des Hosts per NTP.
+cluster_failed_read_audit_log = Das Audit-Log konnte nicht gelesen werden: { $error }
+
+## Context
+
+context_do_not_right_permission = Ihnen fehlt die Berechtigung „{ $right }“
 
 ## Dashboard
 
@@ -1205,6 +1215,7 @@ dashboard_show_as_table = Als Tabelle anzeigen
 dashboard_none_in_period = Keine in diesem Zeitraum.
 dashboard_top_failure_reasons = Häufigste Fehlerursachen
 dashboard_24_hours = 24 Stunden
+dashboard_no_policy_grants_any = Bisher gibt Ihnen keine Richtlinie eine Berechtigung
 
 ## Doctor
 
@@ -1441,6 +1452,7 @@ enroll_yubikey_yubicloud = YubiKey (YubiCloud)
 enroll_motp = mOTP
 enroll_signing_app_ocra2 = Signatur-App (OCRA2)
 enroll_security_key = Sicherheitsschlüssel
+enroll_do_not_permission_enroll = Sie dürfen keine Token ausrollen oder zuweisen
 
 ## Error
 
@@ -1468,6 +1480,410 @@ error_server_busy = Der Server ist ausgelastet
 error_try_again_in_few_seconds = Versuchen Sie es in einigen Sekunden erneut.
 error_internal_error = Interner Fehler
 error_see_nodes_log_for = Details finden Sie im Log des Knotens.
+error_throttled_too_many_failures = Zu viele Fehlversuche
+error_throttled_too_many_requests = Zu viele Anfragen
+error_provided_token_seed_contains = Der Seed enthält Zeichen, die keine Hexadezimalziffern sind
+error_token_seed_odd_number = Der Seed hat eine ungerade Anzahl Hexadezimalziffern
+error_token_seed_empty = Der Seed ist leer
+error_token_seed_longer_than = Der Seed ist länger als { $hex_digits_max } Hexadezimalziffern
+error_must_start_with_tls = muss für Syslog mit tls:// oder tcp:// beginnen, für einen Webhook mit https:// oder http://
+error_must_at_most_url = darf höchstens { $url_max } ASCII-Zeichen und keine Leerzeichen enthalten
+error_must_not_contain_user = darf weder Benutzernamen noch Passwort enthalten; setzen Sie stattdessen den Header Authorization
+error_invalid_host_name_put = hat einen ungültigen Hostnamen; setzen Sie eine IPv6-Adresse in eckige Klammern
+error_invalid_port = hat einen ungültigen Port
+error_must_not_path_for = darf für Syslog keinen Pfad haben
+error_resolver_unavailable = Der Resolver ist nicht verfügbar
+error_must_between_1_and = muss zwischen 1 und { $lifetime_seconds_max } Sekunden liegen; ohne Angabe gilt kein Ablauf
+error_api_key_name_already = Der API-Schlüssel „{ $name }“ existiert bereits; widerrufen Sie ihn zuerst
+error_name_administrator_choose_another = „{ $name }“ ist ein Administrator; wählen Sie einen anderen Namen
+error_expected_one_or_more = erwartet wird mindestens eines von { $value }, wahlweise mit :read dahinter
+error_realm_realm_not_found = Realm { $realm } nicht gefunden
+error_must_1_login_length = muss aus 1 bis { $login_length_max } Buchstaben, Ziffern, „_“, „-“ oder „.“ bestehen
+error_must_at_least_password = muss mindestens { $password_length_min } Zeichen lang sein
+error_one_most_common_passwords = gehört zu den häufigsten Passwörtern; wählen Sie ein anderes
+error_local_administrator_login_not = Lokaler Administrator „{ $login }“ nicht gefunden
+error_local_administrator_login_already = Der lokale Administrator „{ $login }“ existiert bereits
+error_login_api_key_choose = „{ $login }“ ist ein API-Schlüssel; wählen Sie einen anderen Namen
+error_changing_own_password_requires = Um Ihr eigenes Passwort zu ändern, brauchen Sie das aktuelle; verwenden Sie „Passwort ändern“
+error_login_last_local_administrator = „{ $login }“ ist der letzte lokale Administrator; legen Sie zuerst einen weiteren an
+error_administrator_needs_login_and = Ein Administrator braucht einen Benutzernamen und ein Passwort
+error_choose_role_without_one = Wählen Sie eine Rolle; ohne Rolle hätte das Konto jede Berechtigung, die keine Richtlinie einschränkt
+error_policy_policy_would_let = Durch die Richtlinie { $policy } könnte sich { $login } ohne Token anmelden; entfernen Sie den Namen daraus, oder legen Sie das Konto mit `--password-only` an
+error_old_password_and_new = Das alte und das neue Passwort sind erforderlich
+error_policy_policy_would_also = Die Richtlinie { $policy } gäbe auch { $account } Berechtigungen; schränken Sie zuerst ihre Benutzer ein
+error_id_cannot_used_in = Ihre ID kann in einer Rolle nicht verwendet werden
+error_several_groups_called_name = Mehrere Gruppen namens { $name } haben eine Rolle; verwenden Sie { $choices }
+error_expected_owner_administrator_helpdesk = erwartet wird owner, administrator, helpdesk oder auditor
+error_must_one_line_at = muss eine Zeile mit höchstens { $name_bytes_max } Bytes sein
+error_specify_exactly_one_user = Geben Sie genau einen Benutzer, eine Gruppe oder einen API-Schlüssel an
+error_resolver_resolver_unavailable = Der Resolver { $resolver } ist nicht verfügbar
+error_holder_not_found = { $holder } nicht gefunden
+error_role_listed_for_login = Die bei diesem Benutzernamen genannte Rolle gehört { $holder }; weisen Sie zuerst diese Rolle zu
+error_changed_login_last_local = „{ $changed_login }“ ist der letzte lokale Inhaber; geben Sie die Rolle zuerst einem anderen lokalen Administrator
+error_no_local_owner_could = Kein lokaler Inhaber könnte sich noch anmelden; rollen Sie zuerst für einen von ihnen ein Token aus
+error_none_available_tokens_triggered = Keines der verfügbaren Token hat eine Anfrage ausgelöst: [{ $serials }]
+error_cluster_still_bootstrapping = Der Cluster wird noch eingerichtet
+error_node_does_not_key = Dieser Knoten hat den Schlüssel { $to } nicht
+error_cluster_still_bootstrapping_try = Der Cluster wird noch eingerichtet; versuchen Sie es erneut
+error_node_old_cannot_replaced = Knoten { $old } kann nicht ersetzt werden; derzeitige Mitglieder: { $member_ids }
+error_cannot_remove_unknown_node = Der unbekannte Knoten { $id } kann nicht entfernt werden; derzeitige Mitglieder: { $member_ids }
+error_change_version_not_in = Die Änderung { $version } ist nicht im Verlauf der Konfiguration
+error_values_change_version_not = Die Werte der Änderung { $version } wurden nicht aufbewahrt, weil sie 1 MiB überschreiten
+error_version_tessera_cannot_read = Diese Version von Tessera kann die Änderung { $version } nicht lesen
+error_version_version_not_found = Version { $version } nicht gefunden; der Verlauf enthält die Versionen { $oldest } bis { $current }
+error_id_changed_again_since = { $id } wurde seit der Änderung { $version } erneut geändert
+error_id_managed_and_can = { $id } wird verwaltet und lässt sich nur mit seinem Passwort ändern
+error_administrators_might_lock_themselves = Administratoren könnten sich aussperren: { $reason }; mit --enforce wendet die Kommandozeile die Änderung trotzdem an
+error_problem_use_enforce_apply = { $problem }; mit --enforce wendet die Kommandozeile die Änderung trotzdem an
+error_policy_policy_would_let_administrator = Durch die Richtlinie { $policy } könnte sich der Administrator { $login } ohne Token anmelden; mit --enforce wendet die Kommandozeile die Änderung trotzdem an
+error_problems_move_or_delete = { $problems }; verschieben oder löschen Sie zuerst die Token, oder verwenden Sie auf der Kommandozeile --orphan-tokens
+error_configuration_changed_since_preview = Die Konfiguration wurde seit der Vorschau geändert; prüfen Sie die Änderungen erneut
+error_change_involves_more_than = Die Änderung betrifft mehr als { $value } Resolver; teilen Sie sie auf
+error_user_search_may_at = Eine Benutzersuche darf höchstens { $search_bytes_max } Bytes lang sein
+error_failed_apply_policy_group = Eine Richtlinie konnte nicht angewendet werden: { $group }
+error_failed_look_up_group = Die Gruppe { $name } konnte nicht nachgeschlagen werden: Der Resolver { $spec } kann nicht alle Gruppen auflisten; prüfen Sie die Rechte seines Kontos und das Größenlimit
+error_group_name_not_found = Gruppe { $name } nicht gefunden
+error_several_groups_called_name_use = Mehrere Gruppen heißen { $name }; verwenden Sie { $choices }
+error_failed_apply_policy_group_name = Eine Richtlinie konnte nicht angewendet werden: Die Gruppe { $name } gehört zum ersetzten Resolver { $resolver }; nennen Sie eine Gruppe von { $own }
+error_these_policies_still_name = Diese Richtlinien nennen noch Gruppen des Resolvers { $resolver } und würden jede Anmeldung ablehnen: { $policies }
+error_at_most_text_len = höchstens { $text_len_max } Zeichen sind erlaubt
+error_do_not_permission_action = Ihnen fehlt die Berechtigung „{ $action }“ für Token in allen Realms
+error_failed_send_link_missing = Der Link konnte nicht gesendet werden: Es fehlt ein E-Mail-Anbieter oder die Adresse des Benutzers
+error_radius_client_name_not = RADIUS-Client { $name } nicht gefunden
+error_no_name_provider_configured = Es ist kein Anbieter für { $name } eingerichtet
+error_none_name_providers_listed = Keiner der in der Richtlinie genannten Anbieter für { $name } existiert
+error_token_no_recipient_attribute = Das Token hat keinen Empfänger ({ $attribute })
+error_notification_email_provider_name = E-Mail-Anbieter „{ $name }“ für Benachrichtigungen nicht gefunden
+error_failed_send_token_pin = Die Token-PIN konnte nicht gesendet werden: Der Benutzer hat keine E-Mail-Adresse
+error_token_serial_in_several = Das Token { $serial } ist in mehreren Realms, darf aber nur in einem sein
+error_tokens_realms_different_otppin = Die Realms des Tokens haben unterschiedliche `otppin`-Richtlinien
+error_failed_check_group_group = Die Gruppe { $group } konnte im Resolver { $name } nicht geprüft werden
+error_client_address_text_not = Die Client-Adresse „{ $text }“ ist weder eine IP-Adresse noch nas:IDENTIFIER noch beides
+error_client_address_text_not_ip = Die Client-Adresse „{ $text }“ ist keine IP-Adresse
+error_tokens_realms_different_values = Die Realms des Tokens haben unterschiedliche Werte für { $name }: { $conflicts }
+error_do_not_required_right = Ihnen fehlt die Berechtigung „{ $required_right }“
+error_these_realms_do_not = Diese Realms existieren nicht, oder Sie haben keinen Zugriff darauf: { $names }
+error_do_not_action_permission = Ihnen fehlt die Berechtigung „{ $action }“ für { $description }
+error_scope_scope_would_no = Der Bereich { $scope } hätte keine aktive Richtlinie und stünde damit jeder Rolle offen; machen Sie zuerst einen anderen Administrator zum Inhaber
+error_change_would_make_every = Diese Änderung würde jeden Benutzer des Resolvers { $resolver } zum Administrator machen; nennen Sie die Administratoren in der Richtlinie, oder entfernen Sie den Resolver aus dem Realm { $admin_realm }
+error_scope_scope_would_no_active = Der Bereich { $scope } hätte keine aktive Richtlinie und stünde damit { $holder } offen; vergeben Sie Rollen, und behalten Sie deren Richtlinien
+error_do_not_permission_operation = Dafür brauchen Sie die Rolle Inhaber
+error_cannot_check_whether_user = Ob der Benutzer ein Administrator ist, lässt sich nicht prüfen: Der Resolver { $name } ist nicht verfügbar
+error_only_owner_can_change = Nur ein Inhaber kann die Token von mehr als { $limit } Benutzern auf einmal ändern
+error_do_not_permission_manage = Sie dürfen keinen Administrator verwalten, der Berechtigungen hat, die Ihnen fehlen
+error_do_not_permission_action_inline = Dafür fehlt Ihnen die Berechtigung
+error_change_wait_until_all = Diese Änderung muss warten, bis alle Knoten aktualisiert sind
+error_until_all_nodes_upgraded = Bis alle Knoten aktualisiert sind, muss eine Verbindung zu einem anderen Rechner `sslmode`, `START_TLS` oder `allow_unsigned` angeben, weil sich deren Vorgaben unterscheiden
+error_no_email_provider_configured = Es ist kein E-Mail-Anbieter eingerichtet
+error_must_between_min_and = muss zwischen { $min } und { $max } liegen
+error_failed_list_users_resolver = Die Benutzer des Resolvers { $name } konnten nicht aufgelistet werden
+error_job_id_still_sending = Der Auftrag { $id } sendet im Realm { $realm } noch Einladungen; warten Sie ihn ab, oder brechen Sie ihn ab
+error_limit_jobs_max_invitation = Die Grenze von { $jobs_max } Einladungsaufträgen ist erreicht; warten Sie, bis alte Aufträge ablaufen
+error_invitation_job_id_not = Einladungsauftrag { $id } nicht gefunden
+error_may_not_enroll_tokens = Sie dürfen in keinem Realm Token ausrollen
+error_cannot_send_reminders_job = Erinnerungen sind nicht möglich: Der Auftrag sendet noch, wurde abgebrochen oder hat keine gültigen Links
+error_holder_now_administrator_but = { $holder } ist jetzt Administrator, hat aber keinen Einrichtungslink erhalten: { $cause }
+error_resolver_realm_realm_unavailable = Ein Resolver des Realms { $realm } ist nicht verfügbar
+error_token_serial_cannot_enabled = Das Token { $serial } lässt sich erst aktivieren, wenn seine Einrichtung abgeschlossen ist
+error_policy_settings_do_not = Die Richtlinien erlauben kein Token ohne PIN
+error_serial_serial_already_in = Die Seriennummer { $serial } ist bereits vergeben
+error_policy_settings_do_not_allow = Die Richtlinien erlauben keine andere Nummer oder Adresse: { $name }
+error_pin_required = Eine PIN ist erforderlich
+error_policy_settings_do_not_allow_issue = Die Richtlinien erlauben diese Anfrage nicht: { $action }
+error_session_already_signed_in = Die Sitzung ist bereits angemeldet
+error_value_length_bytes_long = Der Wert ist { $length } Bytes lang, erlaubt sind { $limit }
+error_openid_connect_needs_public = OpenID Connect braucht eine öffentliche URL mit https; setzen Sie zuerst selfservice.url
+error_must_1_name_max = muss aus 1 bis { $name_max } Buchstaben, Ziffern, „-“, „_“ oder „.“ bestehen und darf nicht mit „-“ oder „.“ beginnen
+error_application_name_changed_since = Die Anwendung { $name } wurde geändert, seit Sie sie geladen haben
+error_cannot_replace_key_add = Ein Schlüssel lässt sich nicht ersetzen; fügen Sie einen hinzu, und widerrufen Sie dann den alten
+error_belong_applications_radius_clients = gehören zu den RADIUS-Clients der Anwendung
+error_at_most_applications_max = Höchstens { $applications_max } Anwendungen sind erlaubt
+error_realm_realm_still_used = Der Realm { $realm } wird noch von der Anwendung { $name } verwendet
+error_application_name_needs_resolver = Die Anwendung { $name } braucht den Resolver { $resolver } für ihre Gruppe { $group }
+error_radius_client_client_application = Der RADIUS-Client { $client } der Anwendung { $name } könnte sich als Client { $twin } ausgeben; geben Sie beiden verschiedene Adressen, Secrets oder Zertifikate
+error_key_only_only_one = Der Schlüssel { $only } ist der einzige; geben Sie seine ID an, um ihn zu widerrufen
+error_key_not_found = Schlüssel nicht gefunden
+error_application_name_no_keys = Die Anwendung { $name } hat keine Schlüssel; ändern Sie stattdessen ihr Shared Secret
+error_public_client_no_secret = Ein öffentlicher Client hat kein Secret; machen Sie ihn zuerst vertraulich
+error_application_already_keys_max = Die Anwendung hat bereits { $keys_max } Schlüssel; widerrufen Sie zuerst einen
+error_must_min_max_ascii = muss aus { $min } bis { $max } ASCII-Zeichen ohne Leerzeichen bestehen
+error_must_password_for_application = muss bei einer Anwendung vom Typ oidc das Passwort sein
+error_at_least_one_required = mindestens eine Angabe ist nötig
+error_must_start_end_seconds = muss { $start } bis { $end } Sekunden betragen
+error_at_most_uris_max = höchstens { $uris_max } URLs mit je bis zu { $uri_bytes_max } Bytes sind erlaubt
+error_url_position_problem = URL { $position } { $problem }
+error_unknown_token_type_name = unbekannter Token-Typ „{ $name }“
+error_expected_date_as_yyyy = erwartet wird ein Datum als JJJJ-MM-TT
+error_must_within_year = muss innerhalb eines Jahres liegen
+error_group_name_resolver_resolver = Die Gruppe { $name } des Resolvers { $resolver } ist nicht im Realm { $realm }; ändern Sie die Gruppen zusammen mit Antworten und übermittelten Gruppen
+error_does_not_apply_type = gilt nicht für den Typ linotp, der den Richtlinien folgt
+error_admin_realm_cannot_applications = Der Realm der Administratoren kann keine Anwendungen haben
+error_must_one_line_at_most = muss eine Zeile mit höchstens { $chars_max } Zeichen sein
+error_application_type_name_cannot = Eine Anwendung vom Typ { $name } kann { $method } nicht verwenden
+error_at_most_max_unit = höchstens { $max } sind erlaubt
+error_expected_one_line_attributes = erwartet wird eine Zeile mit Attributen je Eintrag
+error_application_name_no_radius = Die Anwendung { $name } hat keinen RADIUS-Client
+error_test_cannot_tell_because = Dieser Test kann das nicht klären, weil ein anderer Server den Code prüft; melden Sie sich stattdessen im Browser bei der Anwendung an
+error_must_ip_address_or = muss eine IP-Adresse oder ein IPv6-/64-Netz sein
+error_policy_name_error = Richtlinie { $name }: { $error }
+error_policy_name_problem = Richtlinie { $name }: { $problem }
+error_policy_name_administrators_might = Richtlinie { $name }: Administratoren könnten sich aussperren: { $reason }; mit enforce=true wird die Änderung trotzdem angewendet
+error_policy_name_must_not = Der Name der Richtlinie darf nicht leer sein
+error_no_administrator_would_able = Kein Administrator könnte danach noch Richtlinien ändern; derzeit dürfen es: { $admin_names }
+error_id_group_typed_cannot = Die ID der Gruppe { $typed } kann in einer Richtlinie nicht verwendet werden
+error_for_group_name_write = Schreiben Sie group:{ $escape_group } für die Gruppe { $name }; andernfalls stellen Sie { $next } voran
+error_unknown_scope_name = unbekannter Bereich „{ $name }“
+error_policy_name_administrators_might_lock = Richtlinie { $name }: Administratoren könnten sich aussperren: Kein lokaler Inhaber könnte sich von Ihrer Adresse anmelden; mit enforce=true wird die Änderung trotzdem angewendet
+error_administrators_might_lock_themselves_out = Administratoren könnten sich aussperren: Diese Änderung würde Ihre eigene Sitzung anhalten; erlauben Sie zuerst Ihre eigene Anmeldung, oder wenden Sie sie mit enforce=true trotzdem an
+error_policy_name_would_name = Die Richtlinie { $name } würde etwas Unbekanntes nennen: { $reason }
+error_only_letters_digits_and = nur Buchstaben, Ziffern, „_“ und „-“ sind erlaubt
+error_provider_name_managed_pass = Der Anbieter { $name } wird verwaltet und lässt sich nur mit seinem Passwort ändern
+error_expected_number_seconds_or = erwartet wird eine Anzahl Sekunden, oder Timeouts für Verbindung und Antwort wie „3,30“
+error_channel_provider_name_does = Der Anbieter { $name } ({ $channel }) existiert nicht
+error_provider_name_used_by = Der Anbieter { $name } wird von diesen Richtlinien verwendet: { $names }
+error_provider_name_default_set = Der Anbieter { $name } ist der Standard; legen Sie zuerst einen anderen Standard fest
+error_unknown_realm_realm = unbekannter Realm „{ $realm }“
+error_already_used_by_radius = wird bereits vom RADIUS-Client { $name } verwendet; Clients mit derselben Adresse brauchen verschiedene NAS-Identifier
+error_must_1_name_max_letters = muss aus 1 bis { $name_max } Buchstaben, Ziffern, „-“, „_“ oder „.“ bestehen
+error_at_most_clients_max = Höchstens { $clients_max } RADIUS-Clients sind erlaubt; ein Client kann ein ganzes Netz abdecken
+error_must_one_line_at_most_253 = muss eine Zeile mit höchstens 253 Bytes und ohne „*“ sein
+error_cannot_combined_with_certificate = lässt sich nicht mit einem Zertifikat kombinieren
+error_must_host_name = muss ein Hostname sein
+error_must_min_max_characters = muss { $min } bis { $max } Zeichen lang sein
+error_expected_1_max_addresses = erwartet werden 1 bis { $max } Adressen oder Netze
+error_word_neither_ip_address = „{ $word }“ ist weder eine IP-Adresse noch ein Netz wie 192.0.2.0/24
+error_does_not_match_clients = passt nicht zum NAS-Identifier des Clients
+error_public_url_must_look = Die öffentliche URL muss wie https://otp.example.com aussehen und darf höchstens { $url_bytes_max } Zeichen haben
+error_policy_name_other_actions = Die Richtlinie { $name } hat weitere Aktionen, die verloren gingen; verschieben Sie sie in eine Richtlinie mit anderem Namen
+error_setting_cannot_stored_encrypted = Diese Einstellung kann nicht verschlüsselt gespeichert werden
+error_event_sink_name_not = Ereignisziel { $name } nicht gefunden
+error_event_sink_name_already = Das Ereignisziel { $name } existiert bereits
+error_at_most_sinks_max = Höchstens { $sinks_max } Ereignisziele sind erlaubt
+error_must_at_most_filter = darf höchstens { $filter_entries_max } Einträge haben
+error_unknown_matches_no_event = „{ $unknown }“ passt zu keinem Ereignistyp; Beispiele sind login.failure und token.*
+error_unknown_realm_added = unbekannter Realm „{ $added }“
+error_must_entered_again_or = muss neu eingegeben oder entfernt werden, wenn sich URL, CA oder Proxy ändern
+error_policy_name_depends_on = Die Richtlinie { $name } hängt von den Resolvern des Realms { $realm } ab; ersetzen Sie den Resolver, wenn seine Benutzer umziehen, und verwenden Sie sonst `--enforce` auf der Kommandozeile
+error_policy_name_names_realm = Die Richtlinie { $name } nennt den Realm { $alias } und gälte nicht mehr für Anmeldungen mit diesem Namen, wenn er ein Alias von { $realm } wäre; ändern oder löschen Sie zuerst die Richtlinie
+error_changed_since_form_loaded = wurde geändert, seit das Formular geladen wurde; prüfen Sie die aktuellen Werte, und speichern Sie erneut
+error_subscription_file_missing = Die Subskriptionsdatei fehlt
+error_subscription_file_cannot_used = Die Subskriptionsdatei ist nicht verwendbar: { $problem }
+error_use_links_set_selfservice = Um Links zu verwenden, setzen Sie selfservice.url auf die öffentliche URL dieses Clusters, etwa https://otp.example.com
+error_user_login_blocked_unblock = Der Benutzer { $login } ist blockiert; heben Sie zuerst die Blockierung auf
+error_user_login_reached_token = Der Benutzer { $login } hat das Token-Limit erreicht
+error_user_login_reached_limit = Der Benutzer { $login } hat das Limit für Token vom Typ { $name } erreicht
+error_realm_realm_reached_limit = Der Realm { $realm } hat sein Limit von { $max } aktiven Token erreicht
+error_token_serial_cause = Token { $serial }: { $cause }
+error_forward_token_forward_would = Das Weiterleitungs-Token { $forward } würde die Codes von { $serial } für einen anderen Benutzer annehmen; löschen Sie es, und rollen Sie es danach neu aus, falls das gewollt ist
+error_serial_missing = Die Seriennummer fehlt
+error_token_serial_belongs_user = Das Token { $serial } gehört einem Benutzer, dessen Resolver nicht verfügbar ist
+error_target_realm_could_not = Der Ziel-Realm konnte nicht zugewiesen werden: { $problem }
+error_refusal_import_with_nonstandard = { $refusal }; importieren Sie mit --nonstandard, falls das stimmt
+error_otp_must_start_end = Ein Code muss { $start } bis { $end } Ziffern haben
+error_time_step_must_start = Ein Zeitschritt muss { $start } bis { $end } Sekunden betragen
+error_token_serial_belongs_login = Das Token { $serial } gehört { $login }; um es zu entziehen, weisen Sie es auf seiner Seite neu zu
+error_failed_check_who_sent = Wer den Link gesendet hat, konnte nicht geprüft werden
+error_tokens_lost_and_serial = Die Token { $lost } und { $serial } haben verschiedene Besitzer
+error_form_issued_token_serial = Dieses Formular hat das Token { $serial } ausgestellt, das nicht mehr funktioniert; bestätigen Sie erneut, um es zu erneuern
+error_user_no_missing_choose = Dem Benutzer fehlt die Adresse oder Nummer dafür; wählen Sie einen anderen Ersatz
+error_replacement_issued_after_form = Seit dieses Formular geöffnet wurde, wurde ein Ersatz ausgestellt; bestätigen Sie erneut, um ihn zu erneuern
+error_failed_look_up_owner = Der Besitzer des Tokens { $serial } konnte nicht nachgeschlagen werden
+error_token_serial_in_none = Das Token { $serial } ist in keinem Realm seines Besitzers; legen Sie zuerst seine Realms fest
+error_value_neither_problem_nor = „{ $value }“ ist kein gültiger Wert
+error_no_permissions_in_admin = Sie haben keine Berechtigungen für Token und Benutzer
+error_cannot_access_realm = Sie haben keinen Zugriff auf diesen Realm
+error_cannot_tell_which_tokens = Welche Token ungenutzt sind, ist unbekannt, weil Anmeldezeiten nicht gespeichert werden; schalten Sie token.last_access ein
+error_cannot_tell_which_tokens_orphaned = Welche Token verwaist sind, ist unbekannt, weil die Benutzerliste des Resolvers { $resolver } fehlt oder unvollständig ist
+error_page_number_out_range = Die Seite { $number } gibt es nicht; die letzte Seite ist { $pages }
+error_token_serial_does_not = Das Token { $serial } erzeugt keine Codes, die sich testen lassen
+error_token_serial_not_awaiting = Das Token { $serial } wartet auf keine Bestätigung
+error_token_serial_error = Token { $serial }: { $error }
+error_do_not_permission_undo = Sie dürfen Änderungen an Token nicht rückgängig machen
+error_users_cannot_blocked_in = In { $admin_realm } lassen sich keine Benutzer blockieren; nennen Sie ihren eigenen Realm, oder entfernen Sie den Administrator
+error_cannot_block_yourself = Sie können sich nicht selbst blockieren
+error_resolver_spec_not_found = Resolver { $spec } nicht gefunden
+error_realm_name_must_include = Der Realm { $name } muss den Resolver { $local_admin_resolver } enthalten; sonst sperren Sie sich aus, wenn die anderen Resolver ausfallen
+error_resolver_own_resolver_cannot = Der Resolver { $own_resolver } kann nicht aus { $name } entfernt werden: Sie würden sich aussperren
+error_admin_realm_name_cannot = Der Realm der Administratoren, { $name }, kann nicht gelöscht werden
+error_admin_realm_realm_cannot = Der Realm der Administratoren, { $realm }, kann keine Aliasse haben
+error_realm_can_at_most = Ein Realm kann höchstens { $aliases_max } Aliasse haben
+error_alias_must_1_alias = Ein Alias muss aus 1 bis { $alias_len_max } Buchstaben, Ziffern, „_“, „-“ oder „.“ bestehen
+error_alias_already_name_realm = { $alias } ist bereits der Name eines Realms
+error_name_already_alias_realm = { $name } ist bereits ein Alias des Realms { $realm }
+error_resolver_name_cannot_deleted = Der Resolver { $name } kann nicht gelöscht werden
+error_resolver_name_still_used = Der Resolver { $name } wird noch von diesen Realms verwendet: { $realm_names }
+error_resolver_name_not_found = Resolver { $name } nicht gefunden
+error_local_administrators_cannot_imported = Lokale Administratoren lassen sich nicht importieren
+error_resolver_resolver_already_exists = Der Resolver { $resolver } existiert bereits und enthält keine importierten Benutzer
+error_must_at_least_4 = muss aus mindestens 4 Buchstaben, Ziffern, „_“ oder „-“ bestehen
+error_cannot_reassign_more_than = Mehr als { $tokens_max } Token lassen sich nicht auf einmal umziehen
+error_source_and_target_must = Quelle und Ziel müssen verschieden sein
+error_resolvers_differ_in_resolver = Die Resolver unterscheiden sich in resolver_organization, daher gingen die Token an andere Personen
+error_local_administrators_cannot_migrated = Lokale Administratoren lassen sich nicht umziehen
+error_objection_review_dry_run = { $objection }; prüfen Sie die Vorschau, und korrigieren Sie dann das Verzeichnis oder erzwingen Sie das Ersetzen
+error_failed_compare_groups_resolver = Die Gruppen konnten nicht verglichen werden: Der Resolver { $name } kann nicht alle Gruppen auflisten; prüfen Sie die Rechte seines Kontos und das Größenlimit
+error_resolver_affected_cannot_changed = Der Resolver { $affected } kann nicht geändert werden
+error_resolver_previous_not_found = Resolver { $previous } nicht gefunden
+error_cannot_change_type_resolver = Der Typ des Resolvers { $previous } lässt sich nicht ändern
+error_managed_resolver_can_only = Ein Resolver mit importierten Benutzern lässt sich nur umbenennen
+error_create_managed_resolver_import = Um einen solchen Resolver anzulegen, importieren Sie seine Benutzer
+error_missing_parameter_name = Es fehlt die Angabe „{ $name }“
+error_parameter_name_problem = Angabe „{ $name }“: { $problem }
+error_no_usable_parameter_given = Es fehlt eine dieser Angaben: { $names }
+error_specify_either_otpkey_or = Geben Sie einen Seed an oder lassen Sie einen erzeugen, nicht beides
+error_no_token_with_serial = Kein Token hat die Seriennummer { $serial }
+error_more_than_one_token = Mehrere Token passen zu { $serial }
+error_several_tokens_match_otp = Mehrere Token passen zu diesem Code
+error_no_domain_configured_for = Für Passkeys ist keine Domain eingerichtet: Setzen Sie die öffentliche URL, selfservice.url, auf eine https://-URL mit Domainnamen, oder fido2_rp_id in einer Richtlinie
+error_token_serial_already_exists = Das Token { $serial } existiert bereits mit dem Typ { $stored } und kann nicht zu { $requested } werden
+error_user_login_not_found = Benutzer { $login } nicht im Realm { $realm } gefunden
+error_user_login_not_found_in = Benutzer { $login } in keinem Resolver gefunden
+error_login_login_matches_several = Der Benutzername { $login } passt zu mehreren Benutzern
+error_missing_parameter_serial_or = Wählen Sie ein Token oder einen Benutzer
+error_operation_not_supported_by = Token vom Typ { $token_type } unterstützen das nicht ({ $operation })
+error_idempotency_key_used_for = Der Idempotency-Key wurde in den letzten { $seconds } Sekunden für eine andere Anfrage verwendet
+error_resolver_name_already_exists = Der Resolver { $name } existiert bereits
+error_token_want_assign_not = Dieses Token gehört nicht zu Ihrem Realm.
+error_token_already_assigned_another = Das Token ist bereits einem anderen Benutzer zugewiesen.
+error_audit_search_failed_cause = Die Suche im Audit-Log ist fehlgeschlagen: { $cause }
+error_too_many_messages_sent = Diesem Benutzer wurden zu viele Nachrichten gesendet; versuchen Sie es später erneut
+error_no_valid_session = Keine gültige Sitzung
+error_policy_settings_do_not_allow_do = Dafür müssen Sie Ihren zweiten Faktor erneut bestätigen
+error_policy_settings_do_not_allow_do_until = Dafür müssen Sie eine andere Anmeldemethode bestätigen
+error_error_problem = Fehler: { $problem }
+error_name_not_valid_policy = „{ $name }“ ist kein gültiger Name für eine Richtlinie: Nur Buchstaben, Ziffern und „_“ sind erlaubt
+error_change_too_large_for = Die Änderung ist für eine Transaktion zu groß; wählen Sie weniger Token oder Einträge
+error_failed_apply_policy_resolver = Eine Richtlinie konnte nicht angewendet werden: Der Resolver { $resolver } kann nicht alle Gruppen des Benutzers lesen, daher ist die Mitgliedschaft in { $group } unbekannt
+error_policy_name_value_action = Richtlinie { $name }: Der Wert von { $action } ist { $displayed }, muss aber vom Typ { $kind } sein
+error_policy_name_cannot_applied = Die Richtlinie { $name } kann nicht angewendet werden: { $error }
+error_field_needs_secret_because = „{ $field }“ braucht sein Geheimnis, weil keines gespeichert ist oder sich die Verbindung geändert hat
+error_digits_not_between_start = { $digits } liegt nicht zwischen { $start } und { $end }
+error_missing_parameter_address = Es fehlt die E-Mail-Adresse
+error_authenticator_model_aaguid_not = Das Gerätemodell { $aaguid } ist nicht erlaubt
+error_fido2_rp_id_ip = fido2_rp_id ist die IP-Adresse { $rp_id }, aber Passkeys brauchen einen Domainnamen
+error_token_serial_already_passkey = Das Token { $serial } hat bereits einen Passkey; rollen Sie ein anderes Token aus
+error_no_passkey_registration_pending = Für das Token { $serial } steht keine Registrierung eines Passkeys an
+error_authenticator_model_model_cannot = Das Gerätemodell { $model } kann nicht eingerichtet werden
+error_passkey_already_registered_another = Dieser Passkey ist bereits für ein anderes Token registriert
+error_must_6_or_8 = muss 6 oder 8 sein, nicht { $digits }
+error_password_must_not_exceed = Das Passwort darf höchstens { $length_max } Zeichen haben
+error_expected_host_or_host = erwartet wird Host oder Host:Port
+error_expected_one_or_more_space = erwartet werden https://-URLs, durch Leerzeichen getrennt
+error_url_contains_masked_password = Die URL enthält ein verdecktes Passwort; geben Sie das echte Passwort erneut ein
+error_must_30_or_60 = muss 30 oder 60 sein, nicht { $seconds }
+error_expected_first_id_chars = erwartet werden die ersten { $id_chars } Zeichen eines Codes
+error_aes_key_must_32 = Der AES-Schlüssel muss aus 32 Hexadezimalziffern bestehen
+error_expected_at_most_32 = erwartet werden höchstens 32 Modhex-Zeichen (cbdefghijklnrtuv)
+error_backup_node_already_in = Eine Sicherung dieses Knotens läuft bereits; warten Sie, bis sie fertig ist
+error_line_line_missing = die Zeile „{ $line }“ fehlt
+error_line_line_no = Zeile { $line } hat kein „=“
+error_expected_at_least_10 = erwartet werden mindestens 10 Einträge, gefunden wurden { $found }
+error_signature_not_valid_base64 = die Signatur ist kein gültiges Base64
+error_only_local_administrators_can = Hier können nur lokale Administratoren ihr Passwort ändern
+error_old_password_wrong = Das alte Passwort ist falsch
+error_name_at_least_one = nennen Sie mindestens einen Realm, oder * für alle
+error_owner_cannot_limited_realms = ein Inhaber lässt sich nicht auf Realms beschränken
+error_realm_token_serial_deleted = Der Realm des Tokens { $serial } wurde gelöscht; legen Sie zuerst die Realms des Tokens fest
+error_token_serial_would_become = Das Token { $serial } würde in allen Realms gelten; nennen Sie einen vorhandenen Realm
+error_resolver_name_returned_only = Der Resolver { $name } hat nur einen Teil seiner Benutzer geliefert; erhöhen Sie das Größenlimit des Verzeichnisses für das Dienstkonto
+error_no_matching_user_needs = Kein passender Benutzer braucht eine Einladung
+error_count_users_too_many = { $count } Benutzer sind zu viele für einen Auftrag; laden Sie sie gruppenweise ein
+error_pin_too_short_needs = Die PIN ist zu kurz: Sie braucht mindestens { $min_length } Zeichen
+error_pin_too_long_maximum = Die PIN ist zu lang: Erlaubt sind { $max } Zeichen
+error_policy_action_name_allows = Die Richtlinien-Aktion { $name } erlaubt keine Zeichen
+error_pin_must_not_contain = Die PIN darf Folgendes nicht enthalten: { $other }
+error_pin_must_contain_missing = Die PIN muss Folgendes enthalten: { $missing }
+error_application_name_already_exists = Die Anwendung { $name } existiert bereits
+error_applies_only_applications_type = gilt nur für Anwendungen vom Typ radius
+error_does_not_apply_applications = gilt nicht für Anwendungen vom Typ oidc
+error_applies_only_applications_type_oidc = gilt nur für Anwendungen vom Typ oidc
+error_cannot_changed_add_another = lässt sich nicht ändern; legen Sie stattdessen eine weitere Anwendung an
+error_both_policy_name_and = Ein Name und eine Aktion sind erforderlich
+error_policy_name_may_only = Der Name der Richtlinie darf nur Buchstaben, Ziffern und „_“ enthalten
+error_policy_name_no_field = Der Richtlinie { $name } fehlt { $field }
+error_policy_name_field_must = Richtlinie { $name }: Ein Feld darf höchstens { $field_bytes_max } Bytes haben
+error_must_1_name_bytes = muss aus 1 bis { $name_bytes_max } Buchstaben, Ziffern oder „_“ bestehen
+error_policy_with_name_already = eine Richtlinie mit diesem Namen existiert bereits
+error_must_not_exceed_64 = darf höchstens 64 KiB groß sein
+error_invalid_json_line_line = ungültiges JSON (Zeile { $line }, Spalte { $column })
+error_must_json_object = muss ein JSON-Objekt sein
+error_radius_client_name_already = Der RADIUS-Client { $name } existiert bereits
+error_key_must_not_empty = Der Schlüssel darf nicht leer sein
+error_key_must_not_exceed = Der Schlüssel darf höchstens 255 Zeichen haben
+error_setting_no_longer_exists = Diese Einstellung gibt es nicht mehr
+error_another_administrator_removed_setting = Ein anderer Administrator hat diese Einstellung inzwischen entfernt
+error_another_administrator_changed_current = Ein anderer Administrator hat sie inzwischen auf „{ $current }“ geändert
+error_must_whsec_followed_by = muss aus whsec_ und 24 bis 64 Bytes in Base64 bestehen
+error_must_one_line_at_most_4096 = muss eine Zeile mit höchstens 4096 ASCII-Zeichen sein
+error_must_certificate_and_private = muss ein Zertifikat mit privatem Schlüssel im PEM-Format sein, höchstens 32 KiB
+error_must_url_such_as = muss eine URL wie http://proxy.example.com:3128 sein
+error_must_json_or_splunk = muss für einen Webhook json oder splunk sein
+error_must_json_or_cef = muss für Syslog json oder cef sein; splunk braucht eine URL mit https:// oder http://
+error_applies_only_syslog = gilt nur für Syslog
+error_must_between_1_and_1000 = muss zwischen 1 und 1000 liegen
+error_must_in_pem_format = muss im PEM-Format sein, höchstens 32 KiB, ohne privaten Schlüssel
+error_expected_whole_number = erwartet wird eine ganze Zahl
+error_expected_boolean_such_as = erwartet wird „true“ oder „false“
+error_failed_operation_cause = Ein Dienst ist nicht verfügbar: { $cause }
+error_unclosed_quote_quote_use = nicht geschlossenes Anführungszeichen ({ $quote }); um dieses Zeichen zu verwenden, setzen Sie den Wert in die andere Art Anführungszeichen
+error_name_appears_twice_with = „{ $name }“ kommt zweimal mit verschiedenen Werten vor
+error_policy_no_user = die Richtlinie hat keinen Benutzer
+error_policy_no_realm = die Richtlinie hat keinen Realm
+error_no_active_system_policy = es bliebe keine aktive System-Richtlinie mit der Aktion „write“ oder „*“
+error_client_neither_address_such = „{ $client }“ ist weder eine Adresse wie 10.1.2.3 noch ein Netz wie 10.0.0.0/8 oder 2001:db8::/32, noch ein NAS-Identifier wie nas:vpn, noch ein RADIUS-Client mit einer Adresse
+error_text_must_six_fields = „{ $text }“ muss sechs Felder haben: Minute, Stunde, Tag, Monat, Wochentag (0 ist Sonntag) und Jahr
+error_text_must_comma_separated = „{ $text }“ muss „*“, eine Liste von Zahlen, ein Bereich a-b oder ein Schritt */n sein
+error_invalid_unit_value_rule = der Wert { $value } liegt außerhalb des erlaubten Bereichs
+error_year_range_text_ends = der Jahresbereich { $text } endet, bevor er beginnt
+error_text_never_matches_no = „{ $text }“ trifft nie zu: Kein Datum erfüllt alle Felder
+error_expression_not_valid_regular = „{ $expression }“ ist kein gültiger regulärer Ausdruck: { $problem }
+error_text_not_resolver_condition = „{ $text }“ ist keine Resolver-Bedingung wie „resolver:“ oder „login.resolver:“
+error_text_no_attribute_name = „{ $text }“ hat keinen Attributnamen hinter dem „#“
+error_text_more_than_one = „{ $text }“ hat mehr als einen der Operatoren ==, != und ~=
+error_file_contains_no_policies = die Datei enthält keine Richtlinien
+error_line_line_expected_name = Zeile { $line }: erwartet wird [Name], Schlüssel = Wert oder ein Kommentar
+error_line_line_expected_name_section = Zeile { $line }: davor fehlt ein Abschnitt [Name]
+error_line_line_name_appears = Zeile { $line }: „{ $name }“ kommt zweimal vor
+error_line_line_unknown_key = Zeile { $line }: unbekannter Schlüssel „{ $key }“; erwartet wird einer von { $known }
+error_line_line_problem = Zeile { $line }: { $problem }
+error_line_line_use_straight = Zeile { $line }: verwenden Sie gerade Anführungszeichen
+error_line_line_quotation_marks = Zeile { $line }: die Anführungszeichen passen nicht zusammen
+error_line_line_quote_value = Zeile { $line }: setzen Sie einen Wert mit # in Anführungszeichen und einen Kommentar in eine eigene Zeile
+error_policy_policy_no_key = der Richtlinie { $policy } fehlt { $key }
+error_action_problem = Aktion: { $problem }
+error_user_problem = Benutzer: { $problem }
+error_client_problem = Client: { $problem }
+error_time_problem = Zeit: { $problem }
+error_unknown_action_action_in = unbekannte Aktion „{ $action }“ im Bereich { $scope }
+error_action_action_needs_value = die Aktion „{ $action }“ braucht einen Wert: { $action }=...
+error_action_action_cannot_value = die Aktion „{ $action }“ kann nicht „{ $value }“ sein; erwartet wird: { $expected }
+error_logo_larger_than_logo = Das Logo ist größer als { $logo_kib_max } KiB; verkleinern Sie es auf etwa 100 Pixel Höhe
+error_logo_not_png_jpeg = Das Logo ist kein PNG-, JPEG-, GIF-, WebP- oder SVG-Bild
+error_expected_url_form_data = erwartet wird eine URL der Form data:image/png;base64,DATEN
+error_public_url_must_not = Die öffentliche URL darf keinen Pfad haben, weil die Webseiten nur an der Wurzel eines Hosts funktionieren
+error_line_line_not_valid = Zeile { $line } ist kein gültiges UTF-8; speichern Sie die Datei als UTF-8, oder wählen Sie ihre Zeichenkodierung, etwa windows-1252 für Windows ANSI
+error_file_contains_nul_characters = Die Datei enthält NUL-Zeichen; falls sie in UTF-16 kodiert ist, speichern Sie sie als UTF-8
+error_file_not_valid_encoding = Die Datei ist kein gültiges { $encoding }
+error_unknown_encoding_name_supported = unbekannte Zeichenkodierung „{ $name }“; möglich sind unter anderem utf-8, utf-16, windows-1252, iso-8859-15 und macintosh
+error_there_no_token_with = kein Token hat diese Seriennummer
+error_target_must_not_another = das Ziel darf kein weiteres Weiterleitungs-Token sein
+error_longer_than_40_characters = ist länger als 40 Zeichen
+error_and_control_characters_not = „*“ und Steuerzeichen sind nicht erlaubt
+error_special_characters = Sonderzeichen
+error_characters_other_than_letters = andere Zeichen als Buchstaben, Ziffern und Sonderzeichen
+error_specify_user_in_scope = Geben Sie einen Benutzer an: In diesem Bereich trifft ein leeres Feld auf niemanden zu
+error_specify_realm_or_for = Geben Sie einen Realm an, oder * für alle
+error_unknown_scope_scope = unbekannter Bereich „{ $scope }“
+error_specify_at_least_one = Geben Sie mindestens eine Aktion an
+error_application_checks_first_factor = Eine Anwendung, die den ersten Faktor selbst prüft, braucht einen Schlüssel; fügen Sie zuerst einen hinzu
+error_application_name_several_radius = Die Anwendung { $name } hat mehrere RADIUS-Clients; ändern Sie sie einzeln
+error_radius_client_name_already_exists = Der RADIUS-Client { $name } existiert bereits; übernehmen Sie ihn, oder wählen Sie einen anderen Namen
+error_radius_client_client_belongs = Der RADIUS-Client { $client } gehört zur Anwendung { $name }
+error_application_name_already_key = Die Anwendung { $name } hat diesen Schlüssel bereits
+error_network_overlaps_address_application = { $network } überschneidet sich mit einer Adresse der Anwendung { $name }
+error_application_name_checks_first = Die Anwendung { $name } prüft den ersten Faktor selbst, daher müssen ihre RADIUS-Clients einen Message-Authenticator senden
+error_application_already_key = Die Anwendung hat diesen Schlüssel bereits
+error_public_client_no_secret_revoke = Ein öffentlicher Client hat kein Secret; widerrufen Sie zuerst die Schlüssel der Anwendung
 
 ## Field
 
@@ -1675,6 +2091,7 @@ form_what_form_shows_changed = Die Daten dieses Formulars wurden inzwischen geä
 form_load_current_values = Aktuelle Werte laden
 form_not_saved = Nicht gespeichert
 form_enter_again_never_sent = Bitte erneut eingeben: Der Wert wird nie an den Browser zurückgesendet.
+form_name_required = { $name } ist erforderlich
 
 ## Group
 
@@ -1787,6 +2204,7 @@ impact_no_longer_found_in = im Realm nicht mehr gefunden
 impact_resolver_itself_changes = der Resolver selbst ändert sich
 impact_how_would_affect_logins = So würde sich das auf Anmeldungen auswirken
 impact_and_count_more = {" "}und { $count } weitere
+impact_trim_end_matches_use = { $trim_end_matches }; mit --enforce wendet die Kommandozeile die Änderung trotzdem an
 
 ## Import
 
@@ -1794,7 +2212,6 @@ import_other_files_being_imported = Gerade werden andere Dateien importiert. Ver
 import_import_tokens = Token importieren
 import_choose_file_not_empty = Wählen Sie eine Datei. Sie darf nicht leer sein.
 import_file_format_not_recognized = Das Dateiformat wurde nicht erkannt. Wählen Sie das Format, das Ihr Lieferant angibt.
-import_token_already_exists_with = das Token existiert bereits mit{" "}
 import_invalid_lines = Ungültige Zeilen
 import_line_line = Zeile { $line }:{" "}
 import_and_more_more = und { $more } weitere
@@ -1878,6 +2295,34 @@ import_otpauth_uris = otpauth://-URIs
 import_pam_oath_users_oath = pam_oath (users.oath)
 import_google_authenticator = .google_authenticator
 import_keycloak_realm_export = Realm-Export von Keycloak
+import_do_not_permission_import = Sie dürfen in keinen Realm importieren
+import_no_key = kein Schlüssel
+import_no_serial_number = keine Seriennummer
+import_serial_or_seed_missing = keine Seriennummer oder kein Schlüssel
+import_fewer_than_six_columns = weniger als sechs Spalten
+import_quote_not_closed_or = ein Anführungszeichen ist nicht geschlossen oder steht mitten im Wert
+import_columns_may_separated_by = die Spalten könnten durch { $one } oder { $other } getrennt sein
+import_row_found_columns_but = die Zeile hat { $found } Spalten, Zeile { $first_line } aber { $expected }
+import_static_passwords_cannot_imported = ein statisches Passwort ist kein Token
+import_otp_length_not_number = die Code-Länge ist keine Zahl
+import_time_step_not_number = der Zeitschritt ist keine Zahl
+import_counter_not_number = der Zähler ist keine Zahl
+import_file_contains_no_tokens = die Datei enthält keine Token
+import_file_appears_in_name = die Datei hat offenbar das Format { $name }; wählen Sie dieses Format
+import_unknown_token_type_expected = unbekannter Token-Typ; erwartet wird hotp, totp oder ocra2
+import_unknown_hash_algorithm_expected = unbekannter Hash-Algorithmus; erwartet wird sha1, sha256 oder sha512
+import_later_line_overwrites_same = eine spätere Zeile überschreibt denselben Slot
+import_user_login_not_found = Benutzer { $login } nicht im Realm { $realm } gefunden
+import_column_name_unknown_dismiss = die Spalte „{ $name }“ ist unbekannt; möglich sind { $fields }
+import_no_column_named_field_pass = keine Spalte heißt { $field }
+import_row_neither_known_header_nor = die Zeile ist weder eine bekannte Kopfzeile noch in der Reihenfolge { $order }
+import_token_already_exists_with_another = das Token existiert bereits mit einem anderen Seed
+import_token_already_exists_with_differences = das Token existiert bereits mit { $differences }
+import_token_already_exists_with_another_pin = das Token existiert bereits mit einer anderen PIN; ändern Sie sie am Token, oder ignorieren Sie die Besitzer
+import_invalid_start_date_use = Ungültiges Startdatum; verwenden Sie das Format 2013-03-12
+import_user_login_not_found_in = Benutzer { $login } nicht im Realm { $realm } gefunden; versuchen Sie „Token zuweisen, ohne @Domain“
+import_token_already_exists_with_inline = das Token existiert bereits mit { $differences }
+import_token_already_exists_with_another_seed = das Token existiert bereits mit einem anderen Seed
 
 ## Invitation
 
@@ -1951,6 +2396,7 @@ invitation_links_no_longer_valid = Links nicht mehr gültig
 invitation_no_email_address = Keine E-Mail-Adresse
 invitation_account_missing_ambiguous_or = Das Konto fehlt, ist mehrdeutig oder deaktiviert
 invitation_only_owner_can_invite = Zum Einladen von Administratoren sind alle Rechte nötig
+invitation_may_not_enroll_tokens = Sie dürfen in diesem Realm keine Token ausrollen
 
 ## Layout
 
@@ -2084,6 +2530,10 @@ mail_count_hours =
        *[other] { $count } Stunden
     }
 mail_count_days = { $count } Tage
+mail_text_longer_than_max = Der Text ist länger als { $max } Zeichen
+mail_name_not_valid_placeholder = { $name } ist kein Platzhalter dieser E-Mail
+mail_body_must_contain_link = Der Text muss { $link } enthalten, mit einem Leerzeichen oder Zeilenumbruch davor und danach
+mail_subject_must_not_contain = Der Betreff darf { $link } nicht enthalten, weil Mailserver Betreffzeilen protokollieren
 
 ## OpenID Connect
 
@@ -2313,6 +2763,8 @@ policy_hidden_more_use_search = { $hidden } weitere. Nutzen Sie die Suche.
 policy_no_policies_yet = Noch keine Richtlinien.
 policy_no_matching_policies = Keine Treffer.
 policy_title_will_no_longer = „{ $title }“ gilt dann nicht mehr ({ $conditions }). Das lässt sich nicht rückgängig machen. Sie können die Richtlinie stattdessen deaktivieren.
+policy_policy_name_not_found = Richtlinie „{ $name }“ nicht gefunden
+policy_no_administrator_would_able_change = Kein Administrator könnte danach noch Richtlinien ändern
 
 ## Portal
 
@@ -2644,6 +3096,7 @@ provider_providers_deliver_codes_for = Anbieter für den Versand von Codes. Je K
 provider_none_yet = Noch kein Anbieter.{" "}
 provider_policy = Richtlinie{" "}
 provider_if_after_cannot_reached = , falls { $after } nicht erreichbar ist
+provider_channel_provider_name_not = Anbieter { $name } ({ $channel }) nicht gefunden
 
 ## RADIUS
 
@@ -2679,6 +3132,7 @@ realm_count_tokens_will_removed = { $count } Token werden aus dem Realm entfernt
 realm_assigned_tokens_with_no = {" "}Zugewiesene Token ohne weiteren Realm werden deaktiviert.
 realm_resolvers_and_policies_refer = {" "}Seine Resolver und Richtlinien bleiben erhalten.
 realm_delete_realm_name = Den Realm { $name } löschen?
+realm_realm_name_not_found = Realm { $name } nicht gefunden
 
 ## Report
 
@@ -2718,6 +3172,10 @@ report_all_tokens = Alle Token
 report_enabled_tokens = Aktivierte Token
 report_disabled_tokens = Deaktivierte Token
 report_assigned_tokens = Zugewiesene Token
+
+## Reporting
+
+reporting_failed_read_reports_error = Die Berichte konnten nicht gelesen werden: { $error }
 
 ## Resolver
 
@@ -2855,6 +3313,7 @@ resolver_users_in_realm_administrators = Benutzer dieses Realms sind Administrat
 resolver_users_can_append_their = Kann an den Benutzernamen angehängt werden: alice@office
 resolver_create_realm = Realm anlegen
 resolver_choose_resolver_type = Resolver-Typ wählen
+resolver_no_file_chosen_or = Es wurde keine Datei gewählt, oder sie ist leer
 
 ## Role
 
@@ -3378,6 +3837,7 @@ token_otp_token = OTP-Token
 token_signing_app = Signatur-App
 token_qr_code_scan = QR-Code scannen
 token_phone_approval = Bestätigung am Handy
+token_more_than_max_tokens = Mehr als { $max_tokens } Token passen; schränken Sie die Suche ein
 
 ## Undo
 
@@ -3536,3 +3996,4 @@ user_not_allowed_for_users = Für Anmeldungen dieses Benutzers nicht erlaubt
 user_details_for_serial = Details zu { $serial }
 user_effective_policies_for_short = Wirksame Richtlinien für { $short_name }
 user_no_policies_apply_outside = Keine Richtlinie gilt. Außerhalb von Anwendungen gibt der Benutzer die Token-PIN und dann den Code ein.
+user_statu_failed_list_all_users = Nicht alle Benutzer des Resolvers { $name } konnten aufgelistet werden

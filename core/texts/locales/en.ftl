@@ -222,6 +222,9 @@ common_sign_out = Sign out
 common_pin_set = PIN set
 common_my_codes_dont_work = My codes don’t work
 common_use_my_passkey = Use my passkey
+common_unknown_action_action = unknown action '{ $action }'
+common_unknown_action = unknown action
+common_application_name_not_found = application { $name } not found
 
 ## Action
 
@@ -437,6 +440,7 @@ api_key_90_days = 90 days
 api_key_1_year = 1 year
 api_key_3_years = 3 years
 api_key_no_expiry = No expiry
+api_key_api_key_name_not = API key '{ $name }' not found
 
 ## App
 
@@ -626,6 +630,7 @@ app_defaults_clients_nas_identifier = Defaults to the client’s NAS-Identifier.
 app_log_in = Log in
 app_test_login_at_name = Test a login at { $name }
 app_second_step_required = Second step required
+app_radius_client_id_not = RADIUS client { $id } not found
 
 ## Audit
 
@@ -1166,6 +1171,11 @@ cluster_restart_node_and_will = Restart the node and it will catch up automatica
 cluster_if_zone_fails_cluster = If this zone fails, the cluster loses quorum. Spread the voters over three zones.
 cluster_check_autopilot_leader_zone = Check autopilot.leader_zone and node.zone in the nodes’ configuration.
 cluster_synchronize_hosts_clock_with = Synchronize the host’s clock with NTP.
+cluster_failed_read_audit_log = failed to read the audit log: { $error }
+
+## Context
+
+context_do_not_right_permission = you do not have the '{ $right }' permission
 
 ## Dashboard
 
@@ -1213,6 +1223,7 @@ dashboard_show_as_table = Show as table
 dashboard_none_in_period = None in this period.
 dashboard_top_failure_reasons = Top failure reasons
 dashboard_24_hours = 24 hours
+dashboard_no_policy_grants_any = no policy grants you any permissions yet
 
 ## Doctor
 
@@ -1449,6 +1460,7 @@ enroll_yubikey_yubicloud = YubiKey (YubiCloud)
 enroll_motp = mOTP
 enroll_signing_app_ocra2 = Signing app (OCRA2)
 enroll_security_key = Security key
+enroll_do_not_permission_enroll = you do not have permission to enroll or assign tokens
 
 ## Error
 
@@ -1476,6 +1488,410 @@ error_server_busy = The server is busy
 error_try_again_in_few_seconds = Try again in a few seconds.
 error_internal_error = Internal error
 error_see_nodes_log_for = See the node’s log for details.
+error_throttled_too_many_failures = throttled: too many failures
+error_throttled_too_many_requests = throttled: too many requests
+error_provided_token_seed_contains = The provided token seed contains non-hexadecimal characters
+error_token_seed_odd_number = the token seed has an odd number of hexadecimal digits
+error_token_seed_empty = the token seed is empty
+error_token_seed_longer_than = the token seed is longer than { $hex_digits_max } hexadecimal digits
+error_must_start_with_tls = must start with tls:// or tcp:// for syslog, or with https:// or http:// for a webhook
+error_must_at_most_url = must be at most { $url_max } ASCII characters, without spaces
+error_must_not_contain_user = must not contain a user name or password; set the Authorization header instead
+error_invalid_host_name_put = has an invalid host name; put an IPv6 address in brackets
+error_invalid_port = has an invalid port
+error_must_not_path_for = must not have a path for syslog
+error_resolver_unavailable = the resolver is unavailable
+error_must_between_1_and = must be between 1 and { $lifetime_seconds_max } seconds; omit it for no expiry
+error_api_key_name_already = API key '{ $name }' already exists; revoke it first
+error_name_administrator_choose_another = '{ $name }' is an administrator; choose another name
+error_expected_one_or_more = expected one or more of { $value }, each optionally followed by :read
+error_realm_realm_not_found = realm { $realm } not found
+error_must_1_login_length = must be 1 to { $login_length_max } letters, digits, '_', '-' or '.'
+error_must_at_least_password = must be at least { $password_length_min } characters long
+error_one_most_common_passwords = is one of the most common passwords; choose another
+error_local_administrator_login_not = local administrator '{ $login }' not found
+error_local_administrator_login_already = local administrator '{ $login }' already exists
+error_login_api_key_choose = '{ $login }' is an API key; choose another name
+error_changing_own_password_requires = changing your own password requires the current one; use --current-password or /tools/setPassword
+error_login_last_local_administrator = '{ $login }' is the last local administrator; add another one first
+error_administrator_needs_login_and = an administrator needs a login and a password
+error_choose_role_without_one = choose a role; without one, the account would have every permission that no policy restricts
+error_policy_policy_would_let = policy { $policy } would let { $login } sign in without a token; take the name out of it, or add the account with `--password-only`
+error_old_password_and_new = 'old_password' and 'new_password' are required
+error_policy_policy_would_also = policy { $policy } would also grant permissions to { $account }; restrict its users first
+error_id_cannot_used_in = its ID cannot be used in a role
+error_several_groups_called_name = several groups called { $name } have a role; use { $choices }
+error_expected_owner_administrator_helpdesk = expected owner, administrator, helpdesk or auditor
+error_must_one_line_at = must be one line of at most { $name_bytes_max } bytes
+error_specify_exactly_one_user = specify exactly one user, group or API key
+error_resolver_resolver_unavailable = resolver { $resolver } is unavailable
+error_holder_not_found = { $holder } not found
+error_role_listed_for_login = the role listed for this login belongs to { $holder }; assign their role first
+error_changed_login_last_local = '{ $changed_login }' is the last local Owner; give another local administrator that role first
+error_no_local_owner_could = no local Owner could sign in any more; enroll a token for one of them first
+error_none_available_tokens_triggered = None of the available tokens triggered a challenge: [{ $serials }]
+error_cluster_still_bootstrapping = the cluster is still bootstrapping
+error_node_does_not_key = this node does not have key { $to }
+error_cluster_still_bootstrapping_try = the cluster is still bootstrapping; try again
+error_node_old_cannot_replaced = node { $old } cannot be replaced; current members: { $member_ids }
+error_cannot_remove_unknown_node = cannot remove unknown node { $id }; current members: { $member_ids }
+error_change_version_not_in = change { $version } is not in the configuration history
+error_values_change_version_not = the values of change { $version } were not kept, because they exceed 1 MiB
+error_version_tessera_cannot_read = this version of Tessera cannot read change { $version }
+error_version_version_not_found = version { $version } not found; the history has versions { $oldest } to { $current }
+error_id_changed_again_since = { $id } has changed again since change { $version }
+error_id_managed_and_can = { $id } is managed and can be changed only with its password
+error_administrators_might_lock_themselves = administrators might lock themselves out: { $reason }; use --enforce to apply the change anyway
+error_problem_use_enforce_apply = { $problem }; use --enforce to apply the change anyway
+error_policy_policy_would_let_administrator = policy { $policy } would let administrator { $login } sign in without a token; take it out of the file, or use --enforce to apply the change anyway
+error_problems_move_or_delete = { $problems }; move or delete the tokens first, or use --orphan-tokens
+error_configuration_changed_since_preview = the configuration has changed since the preview; review the changes again
+error_change_involves_more_than = the change involves more than { $value } resolvers; split it
+error_user_search_may_at = a user search may have at most { $search_bytes_max } bytes
+error_failed_apply_policy_group = failed to apply a policy: { $group }
+error_failed_look_up_group = failed to look up group { $name }: resolver { $spec } cannot list all groups; check its account's permissions and size limit
+error_group_name_not_found = group { $name } not found
+error_several_groups_called_name_use = several groups are called { $name }; use { $choices }
+error_failed_apply_policy_group_name = failed to apply a policy: group { $name } belongs to resolver { $resolver }, which has been replaced; name a group of { $own }
+error_these_policies_still_name = these policies still name groups of resolver { $resolver }, and would reject every login: { $policies }
+error_at_most_text_len = at most { $text_len_max } characters are allowed
+error_do_not_permission_action = you do not have permission to { $action } tokens in all realms
+error_failed_send_link_missing = failed to send the link: missing email provider or user email address
+error_radius_client_name_not = RADIUS client { $name } not found
+error_no_name_provider_configured = no { $name } provider is configured
+error_none_name_providers_listed = none of the { $name } providers listed in the policy exists
+error_token_no_recipient_attribute = the token has no recipient ({ $attribute })
+error_notification_email_provider_name = notification email provider '{ $name }' not found
+error_failed_send_token_pin = failed to send the token PIN: the user has no email address
+error_token_serial_in_several = token { $serial } is in several realms, but one dedicated realm is required
+error_tokens_realms_different_otppin = the token's realms have different `otppin` policies
+error_failed_check_group_group = failed to check group { $group } in resolver { $name }
+error_client_address_text_not = the client address '{ $text }' is not an IP address, nas:IDENTIFIER, or both
+error_client_address_text_not_ip = the client address '{ $text }' is not an IP address
+error_tokens_realms_different_values = the token's realms have different values for { $name }: { $conflicts }
+error_do_not_required_right = you do not have the '{ $required_right }' permission
+error_these_realms_do_not = these realms do not exist or you cannot access them: { $names }
+error_do_not_action_permission = you do not have the '{ $action }' permission for { $description }
+error_scope_scope_would_no = scope { $scope } would have no active policy, which would open it to every role; give another administrator the Owner role first
+error_change_would_make_every = this change would make every user of resolver { $resolver } an administrator; name the administrators in the policy, or remove the resolver from realm { $admin_realm }
+error_scope_scope_would_no_active = scope { $scope } would have no active policy, which would open it to { $holder }; assign roles with `tessera admin role set`, and keep their policies
+error_do_not_permission_operation = you do not have permission to { $operation }; this requires the Owner role
+error_cannot_check_whether_user = cannot check whether the user is an administrator: resolver { $name } is unavailable
+error_only_owner_can_change = only an Owner can change the tokens of more than { $limit } users at once
+error_do_not_permission_manage = you do not have permission to manage an administrator who has permissions that you lack
+error_do_not_permission_action_inline = you do not have permission to { $action }
+error_change_wait_until_all = this change has to wait until all nodes are upgraded
+error_until_all_nodes_upgraded = until all nodes are upgraded, a connection to another machine must name its `sslmode`, `START_TLS` or `allow_unsigned`, because their defaults differ
+error_no_email_provider_configured = no email provider is configured
+error_must_between_min_and = must be between { $min } and { $max }
+error_failed_list_users_resolver = failed to list the users of resolver { $name }
+error_job_id_still_sending = job { $id } is still sending invitations in realm { $realm }; wait for it or cancel it
+error_limit_jobs_max_invitation = the limit of { $jobs_max } invitation jobs is reached; wait until old jobs expire
+error_invitation_job_id_not = invitation job { $id } not found
+error_may_not_enroll_tokens = you may not enroll tokens in any realm
+error_cannot_send_reminders_job = cannot send reminders: the job is still sending, was cancelled or has no valid links
+error_holder_now_administrator_but = { $holder } is now an administrator, but got no enrollment link: { $cause }
+error_resolver_realm_realm_unavailable = a resolver of realm { $realm } is unavailable
+error_token_serial_cannot_enabled = token { $serial } cannot be enabled until its enrollment is complete
+error_policy_settings_do_not = The policy settings do not allow you to enroll a token without a PIN
+error_serial_serial_already_in = serial { $serial } is already in use
+error_policy_settings_do_not_allow = The policy settings do not allow you to use a different number or address: { $name }
+error_pin_required = a PIN is required
+error_policy_settings_do_not_allow_issue = The policy settings do not allow you to issue this request: { $action }
+error_session_already_signed_in = the session is already signed in
+error_value_length_bytes_long = the value is { $length } bytes long, but the limit is { $limit }
+error_openid_connect_needs_public = OpenID Connect needs a public URL with https; set selfservice.url first
+error_must_1_name_max = must be 1 to { $name_max } letters, digits, '-', '_' or '.', and not start with '-' or '.'
+error_application_name_changed_since = application { $name } has changed since you loaded it
+error_cannot_replace_key_add = cannot replace a key; add a key, then revoke the old one
+error_belong_applications_radius_clients = belong to the application's RADIUS clients
+error_at_most_applications_max = at most { $applications_max } applications are allowed
+error_realm_realm_still_used = realm { $realm } is still used by application { $name }
+error_application_name_needs_resolver = application { $name } needs resolver { $resolver } for its group { $group }
+error_radius_client_client_application = RADIUS client { $client } of application { $name } could pose as client { $twin }; give them different addresses, secrets or certificates
+error_key_only_only_one = key { $only } is the only one; give its ID to revoke it
+error_key_not_found = key not found
+error_application_name_no_keys = application { $name } has no keys; change its shared secret instead
+error_public_client_no_secret = a public client has no secret; make it confidential first
+error_application_already_keys_max = the application already has { $keys_max } keys; revoke one first
+error_must_min_max_ascii = must be { $min } to { $max } ASCII characters, without spaces
+error_must_password_for_application = must be password for an application of type oidc
+error_at_least_one_required = at least one is required
+error_must_start_end_seconds = must be { $start } to { $end } seconds
+error_at_most_uris_max = at most { $uris_max } URLs of up to { $uri_bytes_max } bytes are allowed
+error_url_position_problem = URL { $position } { $problem }
+error_unknown_token_type_name = unknown token type '{ $name }'
+error_expected_date_as_yyyy = expected a date as YYYY-MM-DD
+error_must_within_year = must be within a year
+error_group_name_resolver_resolver = group { $name } of resolver { $resolver } is not in realm { $realm }; set the groups, and any replies or claimed groups, together
+error_does_not_apply_type = does not apply to type linotp, which follows the policies
+error_admin_realm_cannot_applications = the admin realm cannot have applications
+error_must_one_line_at_most = must be one line of at most { $chars_max } characters
+error_application_type_name_cannot = an application of type { $name } cannot use { $method }
+error_at_most_max_unit = at most { $max } { $unit } are allowed
+error_expected_one_line_attributes = expected one line of attributes in each entry
+error_application_name_no_radius = application { $name } has no RADIUS client
+error_test_cannot_tell_because = this test cannot tell, because another server checks the user's code; sign in to the application with a browser instead
+error_must_ip_address_or = must be an IP address or an IPv6 /64
+error_policy_name_error = policy { $name }: { $error }
+error_policy_name_problem = policy { $name }: { $problem }
+error_policy_name_administrators_might = policy { $name }: administrators might lock themselves out: { $reason }; send enforce=true to apply the change anyway
+error_policy_name_must_not = the policy name must not be empty
+error_no_administrator_would_able = no administrator would be able to change policies; currently allowed: { $admin_names }
+error_id_group_typed_cannot = the ID of group { $typed } cannot be used in a policy
+error_for_group_name_write = for the group { $name }, write group:{ $escape_group }; otherwise put { $next } first
+error_unknown_scope_name = unknown scope '{ $name }'
+error_policy_name_administrators_might_lock = policy { $name }: administrators might lock themselves out: no local Owner could sign in from your address; send enforce=true to apply the change anyway
+error_administrators_might_lock_themselves_out = administrators might lock themselves out: this change would stop your own session; allow your own sign-in first, or send enforce=true to apply the change anyway
+error_policy_name_would_name = policy { $name } would name an { $reason }
+error_only_letters_digits_and = only letters, digits, '_' and '-' are allowed
+error_provider_name_managed_pass = provider { $name } is managed; pass its password in 'managed'
+error_expected_number_seconds_or = expected a number of seconds, or connect and response timeouts such as '3,30'
+error_channel_provider_name_does = { $channel } provider { $name } does not exist
+error_provider_name_used_by = provider { $name } is used by these policies: { $names }
+error_provider_name_default_set = provider { $name } is the default; set another default first
+error_unknown_realm_realm = unknown realm '{ $realm }'
+error_already_used_by_radius = already used by RADIUS client { $name }; clients at one address need different NAS-Identifiers
+error_must_1_name_max_letters = must be 1 to { $name_max } letters, digits, '-', '_' or '.'
+error_at_most_clients_max = at most { $clients_max } RADIUS clients are allowed; one client can cover a whole network
+error_must_one_line_at_most_253 = must be one line of at most 253 bytes, without '*'
+error_cannot_combined_with_certificate = cannot be combined with a certificate
+error_must_host_name = must be a host name
+error_must_min_max_characters = must be { $min } to { $max } characters long
+error_expected_1_max_addresses = expected 1 to { $max } addresses or networks
+error_word_neither_ip_address = '{ $word }' is neither an IP address nor a network such as 192.0.2.0/24
+error_does_not_match_clients = does not match the client's NAS-Identifier
+error_public_url_must_look = the public URL must look like https://otp.example.com and have at most { $url_bytes_max } characters
+error_policy_name_other_actions = the policy { $name } has other actions, which would be lost; move them to a policy with a different name
+error_setting_cannot_stored_encrypted = this setting cannot be stored encrypted
+error_event_sink_name_not = event sink { $name } not found
+error_event_sink_name_already = event sink { $name } already exists
+error_at_most_sinks_max = at most { $sinks_max } event sinks are allowed
+error_must_at_most_filter = must have at most { $filter_entries_max } entries
+error_unknown_matches_no_event = '{ $unknown }' matches no event type; examples are login.failure and token.*
+error_unknown_realm_added = unknown realm '{ $added }'
+error_must_entered_again_or = must be entered again or cleared when the URL, CA or proxy changes
+error_policy_name_depends_on = policy { $name } depends on the resolvers of realm { $realm }; if its users move, run `tessera resolver replace`, and otherwise use `--enforce` on the command line
+error_policy_name_names_realm = policy { $name } names the realm { $alias }, and would not apply to logins with that name if it were an alias of { $realm }; change or delete the policy first
+error_changed_since_form_loaded = changed since the form was loaded; check the current values, and save again
+error_subscription_file_missing = the subscription file is missing
+error_subscription_file_cannot_used = the subscription file cannot be used: { $problem }
+error_use_links_set_selfservice = to use links, set selfservice.url to this cluster's public URL, such as https://otp.example.com
+error_user_login_blocked_unblock = user { $login } is blocked; unblock them first
+error_user_login_reached_token = user { $login } has reached the token limit
+error_user_login_reached_limit = user { $login } has reached the limit for { $name } tokens
+error_realm_realm_reached_limit = realm { $realm } has reached its limit of { $max } active tokens
+error_token_serial_cause = token { $serial }: { $cause }
+error_forward_token_forward_would = the forward token { $forward } would accept the OTPs of { $serial } for another user; remove it, and enroll it again afterwards if that is meant
+error_serial_missing = the serial is missing
+error_token_serial_belongs_user = token { $serial } belongs to a user whose resolver is unavailable
+error_target_realm_could_not = target realm could not be assigned: { $problem }
+error_refusal_import_with_nonstandard = { $refusal }; import with --nonstandard if this is right
+error_otp_must_start_end = an OTP must have { $start } to { $end } digits
+error_time_step_must_start = a time step must be { $start } to { $end } seconds
+error_token_serial_belongs_login = token { $serial } belongs to { $login }; to take it away, reassign it on its page
+error_failed_check_who_sent = failed to check who sent the link
+error_tokens_lost_and_serial = tokens { $lost } and { $serial } have different owners
+error_form_issued_token_serial = this form has issued token { $serial }, which no longer works; confirm again to renew it
+error_user_no_missing_choose = the user has no { $missing }; choose another replacement
+error_replacement_issued_after_form = a replacement was issued after this form was opened; confirm again to renew it
+error_failed_look_up_owner = failed to look up the owner of token { $serial }
+error_token_serial_in_none = token { $serial } is in none of its owner's realms; set its realms first
+error_value_neither_problem_nor = '{ $value }' is neither { $problem } nor '{ $unlimited }'
+error_no_permissions_in_admin = you have no permissions in the admin scope
+error_cannot_access_realm = you cannot access this realm
+error_cannot_tell_which_tokens = cannot tell which tokens are unused: login times are not recorded; turn on token.last_access
+error_cannot_tell_which_tokens_orphaned = cannot tell which tokens are orphaned: the user list of resolver { $resolver } is { $problem }
+error_page_number_out_range = page { $number } is out of range; the last page is { $pages }
+error_token_serial_does_not = token { $serial } does not generate codes that can be tested
+error_token_serial_not_awaiting = token { $serial } is not awaiting verification
+error_token_serial_error = token { $serial }: { $error }
+error_do_not_permission_undo = you do not have permission to undo token changes
+error_users_cannot_blocked_in = users cannot be blocked in { $admin_realm }; name their own realm, or remove the administrator
+error_cannot_block_yourself = you cannot block yourself
+error_resolver_spec_not_found = resolver { $spec } not found
+error_realm_name_must_include = realm { $name } must include the resolver { $local_admin_resolver }; otherwise you would lock yourself out if the other resolvers fail
+error_resolver_own_resolver_cannot = the resolver { $own_resolver } cannot be removed from { $name }: you would lock yourself out
+error_admin_realm_name_cannot = the admin realm { $name } cannot be deleted
+error_admin_realm_realm_cannot = the admin realm { $realm } cannot have aliases
+error_realm_can_at_most = a realm can have at most { $aliases_max } aliases
+error_alias_must_1_alias = an alias must be 1 to { $alias_len_max } letters, digits, '_', '-' or '.'
+error_alias_already_name_realm = { $alias } is already the name of a realm
+error_name_already_alias_realm = { $name } is already an alias of realm { $realm }
+error_resolver_name_cannot_deleted = the resolver { $name } cannot be deleted
+error_resolver_name_still_used = resolver { $name } is still used by these realms: { $realm_names }
+error_resolver_name_not_found = resolver { $name } not found
+error_local_administrators_cannot_imported = local administrators cannot be imported
+error_resolver_resolver_already_exists = resolver { $resolver } already exists and is not a managed resolver
+error_must_at_least_4 = must be at least 4 letters, digits, '_' or '-'
+error_cannot_reassign_more_than = cannot reassign more than { $tokens_max } tokens at once
+error_source_and_target_must = source and target must differ
+error_resolvers_differ_in_resolver = the resolvers differ in resolver_organization, so the tokens would pass to other people
+error_local_administrators_cannot_migrated = local administrators cannot be migrated
+error_objection_review_dry_run = { $objection }; review a dry run, and then correct the directory or force the replacement
+error_failed_compare_groups_resolver = failed to compare groups: resolver { $name } cannot list all groups; check its account's permissions and size limit
+error_resolver_affected_cannot_changed = the resolver { $affected } cannot be changed
+error_resolver_previous_not_found = resolver { $previous } not found
+error_cannot_change_type_resolver = cannot change the type of resolver { $previous }
+error_managed_resolver_can_only = a managed resolver can only be renamed
+error_create_managed_resolver_import = to create a managed resolver, import its users
+error_missing_parameter_name = Missing parameter: '{ $name }'
+error_parameter_name_problem = parameter '{ $name }': { $problem }
+error_no_usable_parameter_given = no usable parameter given: expected one of { $names }
+error_specify_either_otpkey_or = specify either 'otpkey' or 'genkey', not both
+error_no_token_with_serial = no token with serial { $serial }
+error_more_than_one_token = more than one token matches { $serial }
+error_several_tokens_match_otp = several tokens match this OTP
+error_no_domain_configured_for = no domain is configured for passkeys: set the public URL, selfservice.url, to an https:// URL with a domain name, or fido2_rp_id in an enrollment policy
+error_token_serial_already_exists = token { $serial } already exists with type { $stored } and cannot be changed to { $requested }
+error_user_login_not_found = user { $login } not found in realm { $realm }
+error_user_login_not_found_in = user { $login } not found in any resolver
+error_login_login_matches_several = the login { $login } matches several users
+error_missing_parameter_serial_or = Missing parameter: 'serial' or 'user'
+error_operation_not_supported_by = { $operation } is not supported by tokens of type { $token_type }
+error_idempotency_key_used_for = the Idempotency-Key was used for another request within the last { $seconds } seconds
+error_resolver_name_already_exists = resolver { $name } already exists
+error_token_want_assign_not = The token you want to assign is not contained in your realm!
+error_token_already_assigned_another = The token is already assigned to another user.
+error_audit_search_failed_cause = audit/search failed: { $cause }
+error_too_many_messages_sent = too many { $messages } were sent to this user; try again later
+error_no_valid_session = No valid session
+error_policy_settings_do_not_allow_do = The policy settings do not allow you to do this until you verify your second factor again
+error_policy_settings_do_not_allow_do_until = The policy settings do not allow you to do this until you verify { $factor }
+error_error_problem = Error: { $problem }
+error_name_not_valid_policy = '{ $name }' is not a valid policy name: only letters, digits and '_' are allowed
+error_change_too_large_for = the change is too large for one transaction; reduce the number of tokens or items that it affects
+error_failed_apply_policy_resolver = failed to apply a policy: resolver { $resolver } cannot read all of the user's groups, so membership in { $group } is unknown
+error_policy_name_value_action = policy { $name }: the value of { $action } is { $displayed }, but must be of type { $kind }
+error_policy_name_cannot_applied = policy { $name } cannot be applied: { $error }
+error_field_needs_secret_because = '{ $field }' needs its secret, because none is stored or the connection settings have changed
+error_digits_not_between_start = { $digits } is not between { $start } and { $end }
+error_missing_parameter_address = Missing parameter: '{ $address }'
+error_authenticator_model_aaguid_not = authenticator model { $aaguid } is not allowed
+error_fido2_rp_id_ip = fido2_rp_id is the IP address { $rp_id }, but passkeys require a domain name
+error_token_serial_already_passkey = token { $serial } already has a passkey: enroll another token
+error_no_passkey_registration_pending = no passkey registration is pending for token { $serial }
+error_authenticator_model_model_cannot = authenticator model { $model } cannot be enrolled
+error_passkey_already_registered_another = this passkey is already registered to another token
+error_must_6_or_8 = must be 6 or 8, not { $digits }
+error_password_must_not_exceed = the password must not exceed { $length_max } characters
+error_expected_host_or_host = expected host or host:port
+error_expected_one_or_more_space = expected one or more space-separated https:// URLs
+error_url_contains_masked_password = the URL contains a masked password; enter the real password again
+error_must_30_or_60 = must be 30 or 60, not { $seconds }
+error_expected_first_id_chars = expected the first { $id_chars } characters of an OTP
+error_aes_key_must_32 = the AES key must be 32 hexadecimal digits
+error_expected_at_most_32 = expected at most 32 modhex characters (cbdefghijklnrtuv)
+error_backup_node_already_in = a backup of this node is already in progress: wait for it to finish
+error_line_line_missing = the line '{ $line }' is missing
+error_line_line_no = line { $line } has no '='
+error_expected_at_least_10 = expected at least 10 entries, found { $found }
+error_signature_not_valid_base64 = the signature is not valid base64
+error_only_local_administrators_can = only local administrators can change their password here
+error_old_password_wrong = the old password is wrong
+error_name_at_least_one = name at least one realm, or * for all
+error_owner_cannot_limited_realms = an Owner cannot be limited to realms
+error_realm_token_serial_deleted = the realm of token { $serial } was deleted; set the token's realms first
+error_token_serial_would_become = token { $serial } would become valid in all realms; name an existing realm
+error_resolver_name_returned_only = resolver { $name } returned only some of its users; raise the directory's size limit for the bind account
+error_no_matching_user_needs = no matching user needs an invitation
+error_count_users_too_many = { $count } users are too many for one job; invite them group by group
+error_pin_too_short_needs = the PIN is too short: it needs at least { $min_length } characters
+error_pin_too_long_maximum = the PIN is too long: the maximum is { $max } characters
+error_policy_action_name_allows = policy action { $name } allows no characters
+error_pin_must_not_contain = the PIN must not contain { $other }
+error_pin_must_contain_missing = the PIN must contain { $missing }
+error_application_name_already_exists = application { $name } already exists
+error_applies_only_applications_type = applies only to applications of type radius
+error_does_not_apply_applications = does not apply to applications of type oidc
+error_applies_only_applications_type_oidc = applies only to applications of type oidc
+error_cannot_changed_add_another = cannot be changed; add another application instead
+error_both_policy_name_and = both a policy name and an action are required
+error_policy_name_may_only = the policy name may only contain letters, digits and '_'
+error_policy_name_no_field = policy { $name } has no { $field }
+error_policy_name_field_must = policy { $name }: a field must not exceed { $field_bytes_max } bytes
+error_must_1_name_bytes = must be 1 to { $name_bytes_max } letters, digits or '_'
+error_policy_with_name_already = a policy with this name already exists
+error_must_not_exceed_64 = must not exceed 64 KiB
+error_invalid_json_line_line = invalid JSON (line { $line }, column { $column })
+error_must_json_object = must be a JSON object
+error_radius_client_name_already = RADIUS client { $name } already exists
+error_key_must_not_empty = the key must not be empty
+error_key_must_not_exceed = the key must not exceed 255 characters
+error_setting_no_longer_exists = this setting no longer exists
+error_another_administrator_removed_setting = another administrator removed this setting in the meantime
+error_another_administrator_changed_current = another administrator changed it to '{ $current }' in the meantime
+error_must_whsec_followed_by = must be whsec_ followed by 24 to 64 bytes in Base64
+error_must_one_line_at_most_4096 = must be one line of at most 4096 ASCII characters
+error_must_certificate_and_private = must be a certificate and its private key in PEM format, at most 32 KiB
+error_must_url_such_as = must be a URL such as http://proxy.example.com:3128
+error_must_json_or_splunk = must be json or splunk for a webhook
+error_must_json_or_cef = must be json or cef for syslog; splunk needs an https:// or http:// URL
+error_applies_only_syslog = applies only to syslog
+error_must_between_1_and_1000 = must be between 1 and 1000
+error_must_in_pem_format = must be in PEM format, at most 32 KiB, without a private key
+error_expected_whole_number = expected a whole number
+error_expected_boolean_such_as = expected a boolean such as 'true' or 'false'
+error_failed_operation_cause = failed to { $operation }: { $cause }
+error_unclosed_quote_quote_use = unclosed quote ({ $quote }); to use this character in a value, enclose the value in the other kind of quotes
+error_name_appears_twice_with = '{ $name }' appears twice with different values
+error_policy_no_user = the policy has no user
+error_policy_no_realm = the policy has no realm
+error_no_active_system_policy = no active system policy with the action 'write' or '*' would remain
+error_client_neither_address_such = '{ $client }' is neither an address such as 10.1.2.3 nor a network such as 10.0.0.0/8, 10.0.0.0/255.0.0.0 or 2001:db8::/32, nor a NAS-Identifier such as nas:vpn, nor a RADIUS client that has an address
+error_text_must_six_fields = '{ $text }' must have six fields: minute, hour, day of month, month, day of week (0 is Sunday) and year
+error_text_must_comma_separated = '{ $text }' must be '*', comma-separated numbers, a range a-b, or a step */n
+error_invalid_unit_value_rule = invalid { $unit } { $value }: { $rule }
+error_year_range_text_ends = the year range { $text } ends before it begins
+error_text_never_matches_no = '{ $text }' never matches: no date satisfies all of its fields
+error_expression_not_valid_regular = '{ $expression }' is not a valid regular expression: { $problem }
+error_text_not_resolver_condition = '{ $text }' is not a resolver condition such as 'resolver:' or 'login.resolver:'
+error_text_no_attribute_name = '{ $text }' has no attribute name after the '#'
+error_text_more_than_one = '{ $text }' has more than one of the operators ==, != and ~=
+error_file_contains_no_policies = the file contains no policies
+error_line_line_expected_name = line { $line }: expected [name], key = value, or a comment
+error_line_line_expected_name_section = line { $line }: expected a [name] section before this line
+error_line_line_name_appears = line { $line }: '{ $name }' appears twice
+error_line_line_unknown_key = line { $line }: unknown key '{ $key }', expected one of { $known }
+error_line_line_problem = line { $line }: { $problem }
+error_line_line_use_straight = line { $line }: use straight quotation marks, " or '
+error_line_line_quotation_marks = line { $line }: the quotation marks do not match
+error_line_line_quote_value = line { $line }: quote a value that contains #, and put a comment on its own line
+error_policy_policy_no_key = policy { $policy } has no { $key }
+error_action_problem = action: { $problem }
+error_user_problem = user: { $problem }
+error_client_problem = client: { $problem }
+error_time_problem = time: { $problem }
+error_unknown_action_action_in = unknown action '{ $action }' in scope { $scope }
+error_action_action_needs_value = action '{ $action }' needs a value: use { $action }=...
+error_action_action_cannot_value = action '{ $action }' cannot be '{ $value }': expected { $expected }
+error_logo_larger_than_logo = the logo is larger than { $logo_kib_max } KiB; scale it down to a height of about 100 pixels
+error_logo_not_png_jpeg = the logo is not a PNG, JPEG, GIF, WebP or SVG image
+error_expected_url_form_data = expected a URL of the form data:image/png;base64,DATA
+error_public_url_must_not = the public URL must not have a path, because the web pages work only at the root of a host
+error_line_line_not_valid = line { $line } is not valid UTF-8; save the file as UTF-8 or specify its encoding, for example encoding=windows-1252 (--encoding windows-1252) for Windows ANSI
+error_file_contains_nul_characters = the file contains NUL characters; if it is UTF-16, pass encoding=utf-16le (--encoding utf-16le)
+error_file_not_valid_encoding = the file is not valid { $encoding }
+error_unknown_encoding_name_supported = unknown encoding '{ $name }'; supported encodings include utf-8, utf-16, windows-1252, iso-8859-15 and macintosh
+error_there_no_token_with = there is no token with this serial
+error_target_must_not_another = the target must not be another forward token
+error_longer_than_40_characters = longer than 40 characters
+error_and_control_characters_not = '*' and control characters are not allowed
+error_special_characters = special characters
+error_characters_other_than_letters = characters other than letters, digits and special characters
+error_specify_user_in_scope = specify a user: in this scope an empty field matches no users
+error_specify_realm_or_for = specify a realm, or * for all realms
+error_unknown_scope_scope = unknown scope '{ $scope }'
+error_specify_at_least_one = specify at least one action
+error_application_checks_first_factor = an application that checks the first factor itself needs a key; add one first
+error_application_name_several_radius = application { $name } has several RADIUS clients; change them one by one
+error_radius_client_name_already_exists = RADIUS client { $name } already exists; adopt it, or choose another name
+error_radius_client_client_belongs = RADIUS client { $client } belongs to application { $name }
+error_application_name_already_key = application { $name } already has this key
+error_network_overlaps_address_application = { $network } overlaps an address of application { $name }
+error_application_name_checks_first = application { $name } checks the first factor itself, so its RADIUS clients must send a Message-Authenticator
+error_application_already_key = the application already has this key
+error_public_client_no_secret_revoke = a public client has no secret; revoke the application's keys first
 
 ## Field
 
@@ -1687,6 +2103,7 @@ form_what_form_shows_changed = What this form shows has changed since you loaded
 form_load_current_values = Load the current values
 form_not_saved = Not saved
 form_enter_again_never_sent = Enter it again. It is never sent back to the browser.
+form_name_required = { $name } is required
 
 ## Group
 
@@ -1799,6 +2216,7 @@ impact_no_longer_found_in = no longer found in the realm
 impact_resolver_itself_changes = the resolver itself changes
 impact_how_would_affect_logins = How this would affect logins
 impact_and_count_more = {" "}and { $count } more
+impact_trim_end_matches_use = { $trim_end_matches }; use --enforce to apply the change anyway
 
 ## Import
 
@@ -1806,7 +2224,6 @@ import_other_files_being_imported = Other files are being imported. Try again in
 import_import_tokens = Import tokens
 import_choose_file_not_empty = Choose a file that is not empty.
 import_file_format_not_recognized = The file format was not recognized. Select the format specified by your vendor.
-import_token_already_exists_with = the token already exists with{" "}
 import_invalid_lines = Invalid lines
 import_line_line = Line { $line }:{" "}
 import_and_more_more = and { $more } more
@@ -1898,6 +2315,34 @@ import_otpauth_uris = otpauth:// URIs
 import_pam_oath_users_oath = pam_oath (users.oath)
 import_google_authenticator = .google_authenticator
 import_keycloak_realm_export = Keycloak realm export
+import_do_not_permission_import = you do not have permission to import into any realm
+import_no_key = no key
+import_no_serial_number = no serial number
+import_serial_or_seed_missing = the serial or seed is missing
+import_fewer_than_six_columns = fewer than six columns
+import_quote_not_closed_or = a quote is not closed, or does not enclose its whole value
+import_columns_may_separated_by = the columns may be separated by { $one } or by { $other }; pass --delimiter
+import_row_found_columns_but = the row has { $found } columns, but line { $first_line } has { $expected }; quote values that contain the delimiter, and start comments with #
+import_static_passwords_cannot_imported = static passwords cannot be imported
+import_otp_length_not_number = the OTP length is not a number
+import_time_step_not_number = the time step is not a number
+import_counter_not_number = the counter is not a number
+import_file_contains_no_tokens = the file contains no tokens
+import_file_appears_in_name = the file appears to be in { $name } format; select that format
+import_unknown_token_type_expected = unknown token type; expected hotp, totp or ocra2
+import_unknown_hash_algorithm_expected = unknown hash algorithm; expected sha1, sha256 or sha512
+import_later_line_overwrites_same = a later line overwrites the same YubiKey slot
+import_user_login_not_found = user { $login } not found in realm { $realm }; if users log in without the domain part, use owners=without-domain (--owners without-domain)
+import_column_name_unknown_dismiss = column '{ $name }' is unknown; dismiss it with --column 'ignore={ $name }', or read it with --column 'FIELD={ $name }', where FIELD is one of { $fields }
+import_no_column_named_field_pass = no column is named { $field }; pass --column { $field }=NAME
+import_row_neither_known_header_nor = the row is neither a known header nor in the order { $order }; add a header with such names, or pass --column FIELD=NAME or --column 'FIELD=column N'
+import_token_already_exists_with_another = the token already exists with another seed; import with --update to replace it
+import_token_already_exists_with_differences = the token already exists with { $differences }; import with --update to apply the file's values
+import_token_already_exists_with_another_pin = the token already exists with another PIN; change that on the token, or keep it with --owners ignored
+import_invalid_start_date_use = invalid start date; use the format 2013-03-12
+import_user_login_not_found_in = user { $login } not found in realm { $realm }; try “Assign tokens, ignoring @domain”
+import_token_already_exists_with_inline = the token already exists with { $differences }
+import_token_already_exists_with_another_seed = the token already exists with another seed
 
 ## Invitation
 
@@ -1971,6 +2416,7 @@ invitation_links_no_longer_valid = Links no longer valid
 invitation_no_email_address = No email address
 invitation_account_missing_ambiguous_or = The account is missing, ambiguous or disabled
 invitation_only_owner_can_invite = Only an Owner can invite administrators
+invitation_may_not_enroll_tokens = you may not enroll tokens in this realm
 
 ## Layout
 
@@ -2104,6 +2550,10 @@ mail_count_hours =
        *[other] { $count } hours
     }
 mail_count_days = { $count } days
+mail_text_longer_than_max = the text is longer than { $max } characters
+mail_name_not_valid_placeholder = { $name } is not a valid placeholder for this email
+mail_body_must_contain_link = the body must contain { $link }, with a space or line break on both sides
+mail_subject_must_not_contain = the subject must not contain { $link }, because mail servers log subjects
 
 ## OpenID Connect
 
@@ -2333,6 +2783,8 @@ policy_hidden_more_use_search = { $hidden } more. Use the search to find them.
 policy_no_policies_yet = No policies yet.
 policy_no_matching_policies = No matching policies.
 policy_title_will_no_longer = “{ $title }” will no longer apply ({ $conditions }). This cannot be undone. To keep the policy, disable it instead.
+policy_policy_name_not_found = policy '{ $name }' not found
+policy_no_administrator_would_able_change = no administrator would be able to change policies
 
 ## Portal
 
@@ -2664,6 +3116,7 @@ provider_providers_deliver_codes_for = Providers deliver codes. For each channel
 provider_none_yet = None yet.{" "}
 provider_policy = Policy{" "}
 provider_if_after_cannot_reached = , if { $after } cannot be reached
+provider_channel_provider_name_not = { $channel } provider { $name } not found
 
 ## RADIUS
 
@@ -2699,6 +3152,7 @@ realm_count_tokens_will_removed = { $count } tokens will be removed from the rea
 realm_assigned_tokens_with_no = {" "}Assigned tokens with no other realm will be disabled.
 realm_resolvers_and_policies_refer = {" "}Its resolvers and the policies that refer to it are kept.
 realm_delete_realm_name = Delete the realm { $name }?
+realm_realm_name_not_found = realm { $name } not found
 
 ## Report
 
@@ -2738,6 +3192,10 @@ report_all_tokens = All tokens
 report_enabled_tokens = Enabled tokens
 report_disabled_tokens = Disabled tokens
 report_assigned_tokens = Assigned tokens
+
+## Reporting
+
+reporting_failed_read_reports_error = failed to read the reports: { $error }
 
 ## Resolver
 
@@ -2875,6 +3333,7 @@ resolver_users_in_realm_administrators = Users in this realm are administrators
 resolver_users_can_append_their = Users can append it to their username: alice@office
 resolver_create_realm = Create realm
 resolver_choose_resolver_type = Choose a resolver type
+resolver_no_file_chosen_or = no file was chosen, or it is empty
 
 ## Role
 
@@ -3414,6 +3873,7 @@ token_otp_token = OTP token
 token_signing_app = Signing app
 token_qr_code_scan = QR code scan
 token_phone_approval = Phone approval
+token_more_than_max_tokens = more than { $max_tokens } tokens match; narrow the search
 
 ## Undo
 
@@ -3572,3 +4032,4 @@ user_not_allowed_for_users = Not allowed for this user’s logins
 user_details_for_serial = Details for { $serial }
 user_effective_policies_for_short = Effective policies for { $short_name }
 user_no_policies_apply_outside = No policies apply. Outside applications, the user enters the token PIN, then the code.
+user_statu_failed_list_all_users = failed to list all users of resolver { $name }

@@ -10,6 +10,7 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::secret::{KeyId, Keyring};
 use tessera_raft::cluster::State;
 use tessera_raft::recovery::backup_archive::{self, ArchiveKey};
+use tessera_texts::text;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 
@@ -38,8 +39,8 @@ impl Node {
     /// is streamed at a time.
     pub async fn backup(&self, caller: Caller) -> Result<BackupStream, StartBackupError> {
         let Ok(permit) = self.backup_permits().try_acquire_owned() else {
-            let text = "a backup of this node is already in progress: wait for it to finish";
-            return Err(StartBackupError::Refused(Refusal::Conflict(text.to_owned())));
+            let text = text!(error_backup_node_already_in);
+            return Err(StartBackupError::Refused(Refusal::Conflict(text)));
         };
         self.run(TakeBackup, caller).await?.map_err(StartBackupError::Refused)?;
         let state = self.store().barrier().await.map_err(RunError::from)?;

@@ -16,7 +16,7 @@ fn map_failure(method: &str, failure: Failure) -> Failure {
             Failure::Refused { refusal, id: 0 }
         }
         Failure::Refused { refusal, .. } => {
-            let refusal = refusal.reworded(format!("gettoken/{method} failed: {refusal}"));
+            let refusal = refusal.reworded(format!("gettoken/{method} failed: {refusal}").into());
             Failure::Refused { refusal, id: 0 }
         }
         other @ (Failure::Unaudited(_) | Failure::Status { .. } | Failure::Run(_)) => other,

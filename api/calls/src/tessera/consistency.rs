@@ -214,7 +214,7 @@ pub(crate) async fn sign_audit_log(call: Call) -> Result<Reply, Failure> {
         Ok(_) => {}
         Err(SignAuditError::Run(error)) => return Err(error.into()),
         Err(error @ (SignAuditError::Key | SignAuditError::AuditLog(_) | SignAuditError::Refused(_))) => {
-            return Err(Refusal::Unavailable(format!("failed to sign the audit log: {error}")).into());
+            return Err(Refusal::Unavailable(format!("failed to sign the audit log: {error}").into()).into());
         }
     }
     node.audit_log().await.map_err(search_failure)?;
@@ -227,7 +227,7 @@ fn position(row: u64, hash: &[u8]) -> ChainPosition {
 
 fn read_failure(error: &dyn std::error::Error) -> Failure {
     Failure::Refused {
-        refusal: Refusal::Unavailable(format!("failed to read the audit log: {error}")),
+        refusal: Refusal::Unavailable(format!("failed to read the audit log: {error}").into()),
         id: 1,
     }
 }

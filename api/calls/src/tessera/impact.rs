@@ -61,7 +61,7 @@ pub(crate) async fn preview(call: Call) -> Result<Reply, Failure> {
         _ => return Err(Refusal::invalid("change", format!("expected one of {}", CHANGES.join(", "))).into()),
     };
     match missing {
-        Some(kind) => Err(Refusal::NotFound(format!("{kind} not found")).into()),
+        Some(kind) => Err(Refusal::NotFound(format!("{kind} not found").into()).into()),
         None => Ok(reply::value(ImpactReply::new(&impact))),
     }
 }

@@ -15,6 +15,7 @@ use tessera_core::decision::facts::{Caller, Question};
 use tessera_core::decision::{Refusal, Stop};
 use tessera_core::user::{Owner, TransactionId};
 use tessera_node::RunError;
+use tessera_texts::text;
 use tokio::time::Instant;
 
 use super::{LimitState, ThrottleReason};
@@ -188,7 +189,7 @@ impl Attempt {
         {
             self.throttled = Some(ThrottleReason::TooManyFailures(key, time));
             cx.skip_commit();
-            return Err(Refusal::RateLimited("throttled: too many failures".to_owned()));
+            return Err(Refusal::RateLimited(text!(error_throttled_too_many_failures)));
         }
         if self.is_familiar {
             for key in self.subjects.iter_mut().chain(&mut self.verified_subject) {
@@ -205,10 +206,10 @@ impl Attempt {
         }
         match self.throttled {
             Some(ThrottleReason::TooManyFailures(..)) => {
-                Err(Refusal::RateLimited("throttled: too many failures".to_owned()))
+                Err(Refusal::RateLimited(text!(error_throttled_too_many_failures)))
             }
             Some(ThrottleReason::Writes(_)) => {
-                Err(Refusal::RateLimited("throttled: too many requests".to_owned()))
+                Err(Refusal::RateLimited(text!(error_throttled_too_many_requests)))
             }
             None => Ok(()),
         }

@@ -15,6 +15,7 @@ use tessera_core::decision::Refusal;
 use tessera_node::ListPermits;
 use tessera_node::audit::{AuditLogReader, SearchError};
 use tessera_node::telemetry::request_span;
+use tessera_texts::text;
 use tracing::Instrument as _;
 
 type Filter = Box<dyn Fn(u64, &ReportRowV1) -> bool + Send + Sync>;
@@ -31,7 +32,7 @@ fn read_failure(error: SearchError) -> Failure {
     match error {
         SearchError::Run(_) | SearchError::Incomplete | SearchError::Unwritable => search_failure(error),
         SearchError::AuditLog(error) => {
-            Refusal::Unavailable(format!("failed to read the reports: {error}")).into()
+            Refusal::Unavailable(text!(reporting_failed_read_reports_error, error)).into()
         }
     }
 }

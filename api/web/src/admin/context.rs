@@ -13,7 +13,7 @@ use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver
 use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
 use tessera_core::user::RealmName;
-use tessera_texts::Language;
+use tessera_texts::{Language, text};
 
 use super::flash::{self, Flash, session_csrf};
 use super::health_cache::HealthCache;
@@ -94,7 +94,7 @@ impl AdminContext {
 
     /// Fails unless the administrator has `right` in some realm, so that a page can deny access up front.
     pub(crate) fn require_permission(&self, right: &str) -> Result<(), Refusal> {
-        let refused = || Refusal::NotAllowed(format!("you do not have the '{right}' permission"));
+        let refused = || Refusal::NotAllowed(text!(context_do_not_right_permission, right));
         self.has_right(right).then_some(()).ok_or_else(refused)
     }
 

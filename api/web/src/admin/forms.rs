@@ -145,11 +145,11 @@ impl Editor {
             if let Refusal::InvalidParameter { problem, .. } | Refusal::UnusableParameter { problem, .. } =
                 refusal
             {
-                problem.clone()
+                self.language.localize(problem)
             } else if matches!(refusal, Refusal::MissingParameter(_)) {
                 self.language.say(msg::form_must_not_empty).to_owned()
             } else {
-                refusal.to_string()
+                self.language.localize(&refusal.into())
             },
         )
     }
@@ -162,7 +162,7 @@ impl Editor {
         let text = match labelled.find_map(|field| Some((field.label, self.problem_of(field)?))) {
             _ if self.is_stale() => language.say(msg::form_what_form_shows_changed).to_owned(),
             Some((label, problem)) => format!("{label}: {problem}"),
-            None => problem_text(refusal),
+            None => problem_text(language, refusal),
         };
         let reload = || button("", url, None, language.say(msg::form_load_current_values));
         let note = Note { tone: Tone::Error, title, text: &text, buttons: self.is_stale().then(reload) };

@@ -1,10 +1,11 @@
 //! Forms and form controls.
 
 use maud::{Html, ToHtml, html};
+use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::decision::Refusal;
 pub(crate) use tessera_core::text::percent::url_encode;
-use tessera_texts::{Language, msg};
+use tessera_texts::{Language, msg, say};
 
 use super::Icon;
 
@@ -66,15 +67,15 @@ pub(crate) fn field(name: &str, label: &str, help: &str, problem: Option<&str>, 
 }
 
 /// Formats a refusal for display in a form, without the API's error codes and parameter syntax.
-pub(crate) fn problem_text(refusal: &Refusal) -> String {
+pub(crate) fn problem_text(language: Language, refusal: &Refusal) -> String {
     let mut text = if let Refusal::InvalidParameter { name, problem }
     | Refusal::UnusableParameter { name, problem, .. } = refusal
     {
-        format!("{}: {problem}", name.replace("_uris", " URIs").replace('_', " "))
+        format!("{}: {}", name.replace("_uris", " URIs").replace('_', " "), language.localize(problem))
     } else if let Refusal::MissingParameter(name) = refusal {
-        format!("{} is required", name.replace('_', " "))
+        say!(language, form_name_required, name = name.replace('_', " "))
     } else {
-        return refusal.to_string();
+        return language.localize(&refusal.into());
     };
     if let Some(initial) = text.get_mut(..1) {
         initial.make_ascii_uppercase();
@@ -83,9 +84,11 @@ pub(crate) fn problem_text(refusal: &Refusal) -> String {
 }
 
 /// Returns the text of a refusal, to show the form again with it. Other failures are passed on.
-pub(crate) fn form_problem(failure: Failure) -> Result<String, Failure> {
+pub(crate) fn form_problem(call: &Call, failure: Failure) -> Result<String, Failure> {
     match failure {
-        Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => Ok(problem_text(&refusal)),
+        Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => {
+            Ok(problem_text(call.page_request.language, &refusal))
+        }
         Failure::Status { .. } | Failure::Run(_) => Err(failure),
     }
 }

@@ -46,7 +46,7 @@ pub(crate) fn refusal_page(
     };
     let number =
         Some(error::code(refusal)).filter(|number| *number != GENERIC_ERROR_CODE).unwrap_or_default();
-    page(configuration, page_request, admin, kind, &refusal.to_string(), number)
+    page(configuration, page_request, admin, kind, &page_request.language.localize(&refusal.into()), number)
         .status(status)
         .outcome(ReplyOutcome::Refused)
 }

@@ -59,7 +59,7 @@ impl ErrorPage<'_> {
                 h1.hidden { (title) }
                 (note.banner())
                 @if !self.detail.is_empty() {
-                    p lang="en" { (self.detail) @if self.code != 0 { " " span.code.soft { "ERR" (self.code) } } }
+                    p { (self.detail) @if self.code != 0 { " " span.code.soft { "ERR" (self.code) } } }
                 }
                 p.soft.small { (language.say(msg::error_request_id)) span.code { (self.request_id) } }
             }

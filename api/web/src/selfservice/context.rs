@@ -135,7 +135,7 @@ pub(super) const fn refusal_to_failure(refusal: Refusal) -> Failure {
 }
 
 pub(super) fn require_allowed(is_allowed: bool) -> Result<(), Failure> {
-    if is_allowed { Ok(()) } else { Err(refusal_to_failure(Refusal::NotAllowed(String::new()))) }
+    if is_allowed { Ok(()) } else { Err(refusal_to_failure(Refusal::NotAllowed(String::new().into()))) }
 }
 
 /// Converts a failure into a form error, or passes it on to the error page.
@@ -161,7 +161,7 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
     ) {
         Ok(FormError::TooManyTokens)
     } else {
-        Ok(FormError::Other(refusal.to_string()))
+        Ok(FormError::Other(refusal.into()))
     }
 }
 

@@ -3,7 +3,7 @@
 use http::StatusCode;
 use maud::{Html, html};
 use tessera_core::user::account::AccountRestriction;
-use tessera_texts::{Label, msg};
+use tessera_texts::{Label, Text, msg};
 
 use super::layout::Viewer;
 use crate::flow::Flow;
@@ -43,7 +43,7 @@ pub(crate) enum FormError {
     TooManyTokens,
     RateLimited,
     TokenUnavailable,
-    Other(String),
+    Other(Text),
 }
 
 impl FormError {
@@ -70,11 +70,10 @@ const fn restriction_text(restriction: AccountRestriction) -> Label {
 
 pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Html {
     let Some(error) = error else { return html! {} };
-    let text = text(error);
     html! {
         p.problem role="alert" {
-            (viewer.say(text))
-            @if let FormError::Other(detail) = error { " " span.soft lang="en" { (detail) } }
+            (viewer.say(text(error)))
+            @if let FormError::Other(detail) = error { " " span.soft { (viewer.language.localize(detail)) } }
         }
     }
 }

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use tessera_texts::{Text, text};
+
 use crate::text::url::Url;
 
 const URL_MAX: usize = 2000;
@@ -17,19 +19,27 @@ pub struct Destination {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum UrlError {
-    #[error("must start with tls:// or tcp:// for syslog, or with https:// or http:// for a webhook")]
     Scheme,
-    #[error("must be at most {URL_MAX} ASCII characters, without spaces")]
     Characters,
-    #[error("must not contain a user name or password; set the Authorization header instead")]
     Credentials,
-    #[error("has an invalid host name; put an IPv6 address in brackets")]
     Host,
-    #[error("has an invalid port")]
     Port,
-    #[error("must not have a path for syslog")]
     Path,
+}
+
+impl From<&UrlError> for Text {
+    fn from(error: &UrlError) -> Self {
+        match error {
+            UrlError::Scheme => text!(error_must_start_with_tls),
+            UrlError::Characters => text!(error_must_at_most_url, url_max = URL_MAX),
+            UrlError::Credentials => text!(error_must_not_contain_user),
+            UrlError::Host => text!(error_invalid_host_name_put),
+            UrlError::Port => text!(error_invalid_port),
+            UrlError::Path => text!(error_must_not_path_for),
+        }
+    }
 }
 
 impl Destination {

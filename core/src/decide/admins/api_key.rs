@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
 use sha2::{Digest as _, Sha256};
+use tessera_texts::text;
 
 use super::local_accounts::{audit_name, validate_name};
 use crate::context::{Context, Request};
@@ -95,16 +96,13 @@ impl Request for CreateApiKey {
         cx.audit.realm = REALM.into();
         let scopes = parse_scopes(&self.scopes)?;
         if self.lifetime.is_some_and(|lifetime| lifetime == 0 || lifetime > LIFETIME_SECONDS_MAX) {
-            let problem =
-                format!("must be between 1 and {LIFETIME_SECONDS_MAX} seconds; omit it for no expiry");
+            let problem = text!(error_must_between_1_and, lifetime_seconds_max = LIFETIME_SECONDS_MAX);
             return Err(Refusal::invalid("lifetime", problem).into());
         }
         let login = AdminLogin::from(name);
         reject_administrator(cx, name)?;
         if cx.view.get(&Key::ApiKey(login.clone())).is_some() {
-            return Err(Refusal::Conflict(format!("API key '{name}' already exists; revoke it first"))
-                .about("name")
-                .into());
+            return Err(Refusal::Conflict(text!(error_api_key_name_already, name)).about("name").into());
         }
         let now = cx.facts.now;
         let secret = BASE32_NOPAD.encode(&cx.random.bytes::<SECRET_BYTES>()).to_ascii_lowercase();
@@ -132,7 +130,7 @@ impl DeclareApiKey {
             let form = format!(
                 "expected {PREFIX}.NAME.SECRET, with at least {DECLARED_SECRET_CHARS_MIN} random letters and digits"
             );
-            return Err(Refusal::Invalid(form));
+            return Err(Refusal::Invalid(form.into()));
         };
         let name = validate_name("name", Some(name))?.to_owned();
         Ok(Self { name, secret_hash: hash(secret), scopes: parse_scopes(scopes)? })
@@ -178,9 +176,7 @@ impl Request for DeclareApiKey {
 /// Policies could not tell a key from an administrator of the same name.
 fn reject_administrator(cx: &mut Context<'_>, name: &str) -> Result<(), Refusal> {
     match cx.view.get(&Key::Admin(name.into())) {
-        Some(_) => {
-            Err(Refusal::Conflict(format!("'{name}' is an administrator; choose another name")).about("name"))
-        }
+        Some(_) => Err(Refusal::Conflict(text!(error_name_administrator_choose_another, name)).about("name")),
         None => Ok(()),
     }
 }
@@ -198,8 +194,7 @@ fn parse_scopes(input: &[String]) -> Result<Vec<String>, Refusal> {
     let unknown =
         scopes.iter().find(|scope| !SCOPES.contains(&scope.strip_suffix(READ_SUFFIX).unwrap_or(scope)));
     if unknown.is_some() || scopes.is_empty() {
-        let problem =
-            format!("expected one or more of {}, each optionally followed by :read", SCOPES.join(", "));
+        let problem = text!(error_expected_one_or_more, value = SCOPES.join(", "));
         return Err(Refusal::invalid("scope", problem));
     }
     Ok(scopes)

@@ -3,6 +3,8 @@
 //! `audit/view` opens the whole log. `admin/checkstatus`, which every stored Help desk role has, opens only the logins
 //! of the users and tokens that it covers.
 
+use tessera_texts::text;
+
 use crate::audit::TOKEN_ACTION;
 use crate::audit::account::{Accounts, Reader};
 use crate::audit::login_outcome::LoginResult;
@@ -54,7 +56,7 @@ impl Request for RowsOfUser {
         require(cx, &VIEW)?;
         if let Some(realm) = self.0.realm().filter(|name| cx.view.configuration().find_realm(name).is_none())
         {
-            return Err(Refusal::NotFound(format!("realm {realm} not found")).into());
+            return Err(Refusal::NotFound(text!(error_realm_realm_not_found, realm)).into());
         }
         let found = identify_user(cx, &self.0)?;
         if let UserResolution::Unknown(user) = &found {

@@ -1,5 +1,7 @@
 //! Local administrators. They can log in even when every resolver is down, so at least one must always exist.
 
+use tessera_texts::text;
+
 use super::common_passwords::is_common_password;
 use super::roles::{self, HolderParams, RoleParams, SetRole};
 use super::set_audit_user;
@@ -55,7 +57,7 @@ pub(crate) fn validate_name<'a>(parameter: &'static str, input: Option<&'a str>)
     let login = input.ok_or(Refusal::MissingParameter(parameter))?;
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
     if login.is_empty() || login.len() > LOGIN_LENGTH_MAX || !login.chars().all(is_allowed) {
-        let problem = format!("must be 1 to {LOGIN_LENGTH_MAX} letters, digits, '_', '-' or '.'");
+        let problem = text!(error_must_1_login_length, login_length_max = LOGIN_LENGTH_MAX);
         return Err(Refusal::invalid(parameter, problem));
     }
     Ok(login)
@@ -82,7 +84,7 @@ pub fn validate_password<'a>(
 ) -> Result<&'a SecretText, Refusal> {
     let password = given.ok_or(Refusal::MissingParameter(parameter))?;
     if password.expose().chars().count() < PASSWORD_LENGTH_MIN {
-        let problem = format!("must be at least {PASSWORD_LENGTH_MIN} characters long");
+        let problem = text!(error_must_at_least_password, password_length_min = PASSWORD_LENGTH_MIN);
         return Err(Refusal::invalid(parameter, problem));
     }
     reject_common_password(parameter, password).map(|()| password)
@@ -90,7 +92,7 @@ pub fn validate_password<'a>(
 
 pub(crate) fn reject_common_password(parameter: &'static str, password: &SecretText) -> Result<(), Refusal> {
     if is_common_password(password) {
-        return Err(Refusal::invalid(parameter, "is one of the most common passwords; choose another"));
+        return Err(Refusal::invalid(parameter, text!(error_one_most_common_passwords)));
     }
     Ok(())
 }
@@ -113,9 +115,9 @@ fn existing_admin_key(cx: &mut Context<'_>, login: &str) -> Result<Key, Stop> {
     let key = Key::Admin(AdminLogin::from(login));
     match cx.view.get(&key) {
         Some(_) => Ok(key),
-        None => Err(Refusal::NotFound(format!("local administrator '{login}' not found"))
-            .about("username")
-            .into()),
+        None => {
+            Err(Refusal::NotFound(text!(error_local_administrator_login_not, login)).about("username").into())
+        }
     }
 }
 
@@ -140,14 +142,12 @@ impl Request for AddAdmin {
         let password = validate_password("password", self.password.as_ref())?;
         let name = AdminLogin::from(login);
         if cx.view.get(&Key::Admin(name.clone())).is_some() {
-            return Err(Refusal::Conflict(format!("local administrator '{login}' already exists"))
+            return Err(Refusal::Conflict(text!(error_local_administrator_login_already, login))
                 .about("username")
                 .into());
         }
         if cx.view.get(&Key::ApiKey(name)).is_some() {
-            return Err(Refusal::Conflict(format!("'{login}' is an API key; choose another name"))
-                .about("username")
-                .into());
+            return Err(Refusal::Conflict(text!(error_login_api_key_choose, login)).about("username").into());
         }
         put_admin(cx, login, password)?;
         cx.audit.success = true;
@@ -165,8 +165,8 @@ impl Request for SetAdminPassword {
         let password = validate_password("password", self.password.as_ref())?;
         let caller = cx.facts.caller.administrator.as_ref();
         if caller.is_some_and(|caller| caller.login == login && is_local_admin_resolver(&caller.resolver)) {
-            let problem = "changing your own password requires the current one; use --current-password or /tools/setPassword";
-            return Err(Refusal::Denied(problem.to_owned()).into());
+            let problem = text!(error_changing_own_password_requires);
+            return Err(Refusal::Denied(problem).into());
         }
         existing_admin_key(cx, login)?;
         put_admin(cx, login, password)?;
@@ -184,7 +184,7 @@ impl Request for RemoveAdmin {
         set_audit_user(cx, login);
         let key = existing_admin_key(cx, login)?;
         if cx.view.index(&IndexKey::Admins).len() < 2 {
-            let problem = format!("'{login}' is the last local administrator; add another one first");
+            let problem = text!(error_login_last_local_administrator, login);
             return Err(Refusal::Conflict(problem).into());
         }
         cx.view.delete(key);
@@ -197,7 +197,7 @@ impl Request for RemoveAdmin {
 
 pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText) -> Result<(), Stop> {
     if login.trim().is_empty() || password.expose().is_empty() {
-        return Err(Refusal::invalid("admin", "an administrator needs a login and a password").into());
+        return Err(Refusal::invalid("admin", text!(error_administrator_needs_login_and)).into());
     }
     let hash_result = cx.ask(Question::HashPassword { password: password.clone() })?.hash()?;
     let hash = hash_result.needed_to("set the password")?;
@@ -227,17 +227,14 @@ impl Request for AddAdminWithRole {
             let holder = HolderParams { username: self.account.login.clone(), ..HolderParams::default() };
             SetRole { holder, role: self.role.clone() }.decide(cx)?;
         } else if configuration.policies.open_permission_scopes().next().is_some() {
-            let problem = "choose a role; without one, the account would have every permission that no policy restricts";
-            return Err(Refusal::Invalid(problem.to_owned()).about("role").into());
+            let problem = text!(error_choose_role_without_one);
+            return Err(Refusal::Invalid(problem).about("role").into());
         }
         let login = validate_admin_login(self.account.login.as_deref())?;
         match (exemption(&configuration.policies, login, Subject::default()), self.password_only) {
             (None, true) => exempt(cx, login),
             (Some(policy), false) => {
-                let problem = format!(
-                    "policy {policy} would let {login} sign in without a token; take the name out of it, or add the \
-                     account with `--password-only`"
-                );
+                let problem = text!(error_policy_policy_would_let, policy, login);
                 return Err(Refusal::Conflict(problem).into());
             }
             (None, false) | (Some(_), true) => {}

@@ -1,5 +1,7 @@
 //! `tools/setPassword`: lets administrators change their own password. It requires the old password but no permission.
 
+use tessera_texts::{Text, text};
+
 use super::local_accounts::{put_admin, validate_password};
 use super::session::AdminLogin;
 use crate::context::{Context, Request};
@@ -17,20 +19,19 @@ impl Request for ChangeOwnPassword {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let refuse = |text: &str| Refusal::Denied(text.to_owned());
+        let refuse = |text: Text| Refusal::Denied(text);
         let facts = cx.facts;
         let caller =
             facts.caller.administrator.as_ref().filter(|caller| is_local_admin_resolver(&caller.resolver));
-        let caller =
-            caller.ok_or_else(|| refuse("only local administrators can change their password here"))?;
-        let missing = || Refusal::Invalid("'old_password' and 'new_password' are required".to_owned());
+        let caller = caller.ok_or_else(|| refuse(text!(error_only_local_administrators_can)))?;
+        let missing = || Refusal::Invalid(text!(error_old_password_and_new));
         let old = self.old_password.clone().ok_or_else(missing)?;
         let new = validate_password("new_password", Some(self.new.as_ref().ok_or_else(missing)?))?;
         let login = AdminLogin { login: caller.login.clone(), password: old };
         cx.audit.user = caller.login.as_str().into();
         cx.audit.realm = caller.realm.as_str().into();
         if !login.local_password_matches(cx)? {
-            return Err(refuse("the old password is wrong").about("old_password").into());
+            return Err(refuse(text!(error_old_password_wrong)).about("old_password").into());
         }
         cx.audit.success = true;
         put_admin(cx, &caller.login, new)?;

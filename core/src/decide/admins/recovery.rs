@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::local_accounts::{put_admin, release_credentials, validate_admin_login, validate_password};
 use super::roles;
 use super::set_audit_user;
@@ -44,7 +46,7 @@ impl Request for RecoverAdmin {
         let password = validate_password("password", Some(&self.password))?;
         let is_new = cx.view.get(&Key::Admin(login.into())).is_none();
         if is_new && cx.view.get(&Key::ApiKey(login.into())).is_some() {
-            return Err(Refusal::Conflict(format!("'{login}' is an API key; choose another name")).into());
+            return Err(Refusal::Conflict(text!(error_login_api_key_choose, login)).into());
         }
         cx.note(if is_new { "account created" } else { "password replaced" });
         put_admin(cx, login, password)?;

@@ -10,6 +10,8 @@ pub(crate) mod store;
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::set_audit_user;
 use crate::context::{Context, Request};
 use crate::decide::directory::{UserLookup, user_by_login};
@@ -95,9 +97,7 @@ fn add_to_admin_realm(cx: &mut Context<'_>, resolver: &str) -> Result<(), Stop> 
     }
     for account in accounts {
         if let Some(policy) = list::other_policies(cx, &configuration.policies, &account)?.first() {
-            let problem = format!(
-                "policy {policy} would also grant permissions to {account}; restrict its users first"
-            );
+            let problem = text!(error_policy_policy_would_also, policy, account);
             return Err(Refusal::Conflict(problem).into());
         }
     }

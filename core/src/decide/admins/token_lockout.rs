@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use super::roles::store::resulting_policies;
 use super::token_requirement::{
     NoDirectory, awaits_first_token, exemption, is_admin_token, is_self_enrolled,
@@ -42,8 +44,8 @@ pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
     if OwnerAccess::load(cx, &after, AFTER).is_locked_out()
         && !OwnerAccess::load(cx, &before.policies, BEFORE).is_locked_out()
     {
-        let problem = "no local Owner could sign in any more; enroll a token for one of them first";
-        return Err(Refusal::Conflict(problem.to_owned()).into());
+        let problem = text!(error_no_local_owner_could);
+        return Err(Refusal::Conflict(problem).into());
     }
     Ok(())
 }

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::{
     ChallengeReply, ChallengedToken, StoredChallenge, all_for_token, is_expired, origin, unexpired_for_token,
 };
@@ -78,7 +80,7 @@ fn challenge_each(
     }
     if challenges.is_empty() {
         let serials: Vec<String> = tokens.iter().map(|token| format!("'{}'", token.serial)).collect();
-        let text = format!("None of the available tokens triggered a challenge: [{}]", serials.join(", "));
+        let text = text!(error_none_available_tokens_triggered, serials = serials.join(", "));
         return Err(Refusal::Conflict(text).into());
     }
     Ok(ChallengeReply::Several { transaction_id: root, challenges })

@@ -31,9 +31,7 @@ impl Request for RecordGap {
             old.first <= new.last.saturating_add(1) && new.first <= old.last.saturating_add(1)
         };
         if new.last <= anchor || gaps.iter().any(touches) {
-            return Err(
-                Refusal::Conflict("the gap has already been recorded or has expired".to_owned()).into()
-            );
+            return Err(Refusal::Conflict("the gap has already been recorded or has expired".into()).into());
         }
         gaps.insert(gaps.partition_point(|old| old.first < new.first), new.clone());
         gaps.drain(..gaps.partition_point(|old| old.last <= anchor).saturating_sub(EXPIRED_GAPS_MAX));

@@ -40,7 +40,7 @@ impl Request for AppendSignature {
         // Reading the secret makes the transaction conditional on it, because the signature is useless if the secret
         // has since been replaced.
         if cx.view.get(&Key::ClusterSecret(SECRET_NAME.into())).is_none() {
-            return Err(Refusal::Conflict("the audit log has no signing key".to_owned()).into());
+            return Err(Refusal::Conflict("the audit log has no signing key".into()).into());
         }
         cx.extra_rows.push(AuditLogRow::Seal(self.0.clone()));
         Ok(())

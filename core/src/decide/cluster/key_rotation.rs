@@ -13,6 +13,8 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::bootstrap::KEY_CHECK;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
@@ -41,12 +43,12 @@ impl Request for SwitchKey {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<KeyId, Stop> {
         let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check_record_key()) else {
-            return Err(Refusal::Unavailable("the cluster is still bootstrapping".to_owned()).into());
+            return Err(Refusal::Unavailable(text!(error_cluster_still_bootstrapping)).into());
         };
         let from = check.secret.key;
         cx.audit.action_detail = format!("key {} -> {}", from.0, self.to.0).into();
         if cx.facts.keyring.check_value(self.to).is_none() {
-            return Err(Refusal::NotFound(format!("this node does not have key {}", self.to.0))
+            return Err(Refusal::NotFound(text!(error_node_does_not_key, to = self.to.0))
                 .about("key")
                 .into());
         }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
 use sha2::{Digest, Sha256};
+use tessera_texts::text;
 
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
@@ -110,7 +111,7 @@ pub(super) fn store(cx: &mut Context<'_>, nodes: NodesV1) {
 }
 
 pub(super) fn rejection(text: impl Into<String>) -> Stop {
-    Refusal::Conflict(text.into()).into()
+    Refusal::Conflict(text.into().into()).into()
 }
 
 fn members(nodes: &NodesV1) -> impl Iterator<Item = u64> {
@@ -166,17 +167,13 @@ impl InviteNode {
             return Err(Refusal::invalid("lifetime", problem).into());
         }
         let now = cx.facts.now;
-        let mut nodes = load(cx).ok_or_else(|| {
-            Refusal::Unavailable("the cluster is still bootstrapping; try again".to_owned())
-        })?;
+        let mut nodes =
+            load(cx).ok_or_else(|| Refusal::Unavailable(text!(error_cluster_still_bootstrapping_try)))?;
         if let Some(old) = self.replaces
             && !matches!(nodes.nodes.get(&old), Some(NodeEntry::Member(_)))
         {
             let member_ids = format_id_list(members(&nodes));
-            return Err(Refusal::NotFound(format!(
-                "node {old} cannot be replaced; current members: {member_ids}"
-            ))
-            .into());
+            return Err(Refusal::NotFound(text!(error_node_old_cannot_replaced, old, member_ids)).into());
         }
         nodes.retire_stale_invitations(now, self.replaces);
         if nodes.nodes.values().filter(|entry| !matches!(entry, NodeEntry::Retired(_))).count() >= MEMBERS_MAX
@@ -282,7 +279,7 @@ impl RegisterNode {
             )));
         };
         if !constant_time_eq(&token_hash(token), &invitation.token_hash) {
-            return Err(Refusal::Denied(format!("invalid join token for node {id}")).into());
+            return Err(Refusal::Denied(format!("invalid join token for node {id}").into()).into());
         }
         if invitation.expires_at <= now {
             return Err(rejection(format!(
@@ -341,10 +338,7 @@ impl Request for RetireNode {
             }
             Some(NodeEntry::Member(_) | NodeEntry::Expected | NodeEntry::Invited(_)) => {}
             None => {
-                return Err(Refusal::NotFound(format!(
-                    "cannot remove unknown node {id}; current members: {member_ids}"
-                ))
-                .into());
+                return Err(Refusal::NotFound(text!(error_cannot_remove_unknown_node, id, member_ids)).into());
             }
         }
         nodes.nodes.insert(id, NodeEntry::Retired(cx.facts.now));
@@ -395,7 +389,7 @@ mod tests {
     fn assert_rejected(state: &mut TestState, request: &RegisterNode, part: &str) {
         match state.run(request) {
             Err(Refusal::Conflict(text) | Refusal::Denied(text)) => {
-                assert!(text.contains(part), "{part:?} is not in {text:?}");
+                assert!(text.to_string().contains(part), "{part:?} is not in {text:?}");
             }
             other => panic!("{other:?}"),
         }
@@ -481,7 +475,7 @@ mod tests {
         assert_rejected(&mut state, &node(4, 9), "cannot be reused");
         assert_eq!(state.run(&InviteNode::default()).unwrap().node, 5);
         assert!(
-            matches!(state.run(&RetireNode { node: 9 }), Err(Refusal::NotFound(text)) if text.contains("members: 1"))
+            matches!(state.run(&RetireNode { node: 9 }), Err(Refusal::NotFound(text)) if text.to_string().contains("members: 1"))
         );
     }
 
@@ -489,7 +483,7 @@ mod tests {
     fn last_member_cannot_be_removed() {
         let mut state = bootstrapped_state();
         assert!(
-            matches!(state.run(&RetireNode { node: 1 }), Err(Refusal::Conflict(text)) if text.contains("only member"))
+            matches!(state.run(&RetireNode { node: 1 }), Err(Refusal::Conflict(text)) if text.to_string().contains("only member"))
         );
         assert_eq!(state.run(&RetireNode { node: 2 }), Ok(true), "an initial node that never registered");
         assert_rejected(&mut state, &node(2, 2), "cannot be reused");
@@ -500,7 +494,7 @@ mod tests {
         let mut state = bootstrapped_state();
         let replacement_for = |old| InviteNode { replaces: Some(old), ..InviteNode::default() };
         assert!(
-            matches!(state.run(&replacement_for(2)), Err(Refusal::NotFound(text)) if text.contains("members: 1"))
+            matches!(state.run(&replacement_for(2)), Err(Refusal::NotFound(text)) if text.to_string().contains("members: 1"))
         );
         state.run(&node(2, 2)).unwrap();
         let first = state.run(&replacement_for(2)).unwrap();

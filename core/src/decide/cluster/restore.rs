@@ -42,7 +42,7 @@ impl Request for Restore {
         let state = cx.view.untracked_state();
         if state.record(&Key::ClusterSecret(KEY_CHECK.into())).is_none() {
             let problem = "the backup was taken before the cluster finished bootstrapping";
-            return Err(Refusal::Invalid(problem.to_owned()).into());
+            return Err(Refusal::Invalid(problem.into()).into());
         }
         let mut restored = RestoreSummary::default();
         let mut dropped = Vec::new();

@@ -23,9 +23,10 @@ impl Request for SetupSecurityModule {
         let active = self.active;
         if let Some(module) = self.module.as_deref().filter(|module| ![active, MODULE_NAME].contains(module))
         {
-            return Err(
-                Refusal::Conflict(format!("the active security module is {active}, not '{module}'")).into()
-            );
+            return Err(Refusal::Conflict(
+                format!("the active security module is {active}, not '{module}'").into(),
+            )
+            .into());
         }
         let connected = check_key(cx.view.untracked_state(), cx.facts.keyring).is_ok();
         cx.audit.success = connected;

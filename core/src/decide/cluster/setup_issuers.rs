@@ -85,7 +85,7 @@ pub(super) fn record_issuer(cx: &mut Context<'_>, node: u64) -> Result<(), Stop>
         None => match user_by_login(cx, &administrator.resolver, &administrator.login)? {
             UserLookup::Entry(entry) => entry.account_in(&administrator.resolver),
             UserLookup::Absent | UserLookup::Unavailable(_) => {
-                return Err(Refusal::Unavailable("failed to look up your account".to_owned()).into());
+                return Err(Refusal::Unavailable("failed to look up your account".into()).into());
             }
         },
     };

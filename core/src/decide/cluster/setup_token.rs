@@ -50,7 +50,7 @@ impl Request for IssueSetupToken {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<NodeInvitation, Stop> {
         if cx.facts.caller.administrator.as_ref().is_some_and(is_api_key) {
-            return Err(Refusal::NotAllowed("an API key cannot create setup tokens".to_owned()).into());
+            return Err(Refusal::NotAllowed("an API key cannot create setup tokens".into()).into());
         }
         for action in ISSUER_RIGHTS {
             require(cx, action)?;
@@ -111,7 +111,7 @@ impl Request for RedeemSetupToken {
             IssuerStatus::Unknown => {
                 return Err(Refusal::Unavailable(
                     "failed to check the setup token's issuer: a resolver is unavailable; try again later"
-                        .to_owned(),
+                        .into(),
                 )
                 .into());
             }

@@ -32,7 +32,7 @@ pub(super) fn render(items: impl Iterator<Item = (ItemId, Item)>) -> Value {
 
 pub(super) fn parse(text: &str) -> Result<Targets, Refusal> {
     if text.len() > BYTES_MAX {
-        return Err(Refusal::Invalid("the configuration must not exceed 2 MiB".to_owned()));
+        return Err(Refusal::Invalid("the configuration must not exceed 2 MiB".into()));
     }
     // serde's own message could quote a secret.
     let sections: Map<String, Value> = serde_json::from_str(text).map_err(|error| {
@@ -45,13 +45,12 @@ pub(super) fn parse(text: &str) -> Result<Targets, Refusal> {
     for (section, items) in sections {
         let Some(kind) = Kind::all().find(|kind| kind.section() == section) else {
             let known: Vec<&str> = Kind::all().map(Kind::section).collect();
-            return Err(Refusal::Invalid(format!(
-                "unknown section '{section}'; expected {}",
-                known.join(", ")
-            )));
+            return Err(Refusal::Invalid(
+                format!("unknown section '{section}'; expected {}", known.join(", ")).into(),
+            ));
         };
         let Value::Object(items) = items else {
-            return Err(Refusal::Invalid(format!("{section}: expected a table")));
+            return Err(Refusal::Invalid(format!("{section}: expected a table").into()));
         };
         for (name, value) in items {
             add(&mut targets, kind, &name, value)?;
@@ -62,12 +61,11 @@ pub(super) fn parse(text: &str) -> Result<Targets, Refusal> {
 
 fn add(targets: &mut Targets, kind: Kind, name: &str, value: Value) -> Result<(), Refusal> {
     if name.len() > NAME_BYTES_MAX {
-        return Err(Refusal::Invalid(format!(
-            "{}: a name must not exceed {NAME_BYTES_MAX} bytes",
-            kind.section()
-        )));
+        return Err(Refusal::Invalid(
+            format!("{}: a name must not exceed {NAME_BYTES_MAX} bytes", kind.section()).into(),
+        ));
     }
-    let invalid = |problem: &str| Refusal::Invalid(format!("{}.{name}: {problem}", kind.section()));
+    let invalid = |problem: &str| Refusal::Invalid(format!("{}.{name}: {problem}", kind.section()).into());
     if contains_reference(&value) {
         return Err(invalid("from_file and from_env must be resolved by the client"));
     }
@@ -100,7 +98,9 @@ fn add(targets: &mut Targets, kind: Kind, name: &str, value: Value) -> Result<()
         return Err(invalid("defined twice"));
     }
     if targets.len() > ITEMS_MAX {
-        return Err(Refusal::Invalid(format!("the configuration must not have more than {ITEMS_MAX} items")));
+        return Err(Refusal::Invalid(
+            format!("the configuration must not have more than {ITEMS_MAX} items").into(),
+        ));
     }
     Ok(())
 }

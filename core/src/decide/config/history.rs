@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use tessera_texts::text;
 use zeroize::Zeroizing;
 
 use super::describe::pending_writes;
@@ -90,30 +91,25 @@ pub(super) fn extent(cx: &mut Context<'_>) -> ConfigHistoryV1 {
 pub(super) fn load(cx: &Context<'_>, version: u64) -> Result<Arc<ConfigChangeV1>, Refusal> {
     match cx.view.untracked_state().stored(&key(version)) {
         Some(Record::ConfigChange(change)) => Ok(change),
-        _ => Err(Refusal::NotFound(format!("change {version} is not in the configuration history"))
-            .about("version")),
+        _ => Err(Refusal::NotFound(text!(error_change_version_not_in, version)).about("version")),
     }
 }
 
 pub(super) fn details(cx: &Context<'_>, version: u64) -> Result<Details, Stop> {
     let change = load(cx, version)?;
     let Some(sealed) = &change.details else {
-        return Err(Refusal::Conflict(format!(
-            "the values of change {version} were not kept, because they exceed 1 MiB"
-        ))
-        .into());
+        return Err(Refusal::Conflict(text!(error_values_change_version_not, version)).into());
     };
     let json = cx.facts.keyring.open(Purpose::ConfigChange, &version.to_string(), sealed)?;
-    serde_json::from_slice(&json).map_err(|_| {
-        Refusal::UpgradePending(format!("this version of Tessera cannot read change {version}")).into()
-    })
+    serde_json::from_slice(&json)
+        .map_err(|_| Refusal::UpgradePending(text!(error_version_tessera_cannot_read, version)).into())
 }
 
 /// Returns the changes that lead from version `from` to version `to`, oldest first.
 pub(super) fn between(cx: &mut Context<'_>, from: u64, to: u64) -> Result<Vec<Details>, Stop> {
     let ConfigHistoryV1 { oldest, current, .. } = extent(cx);
     if let Some(version) = [to, from].into_iter().find(|version| !(oldest..=current).contains(version)) {
-        let problem = format!("version {version} not found; the history has versions {oldest} to {current}");
+        let problem = text!(error_version_version_not_found, version, oldest, current);
         return Err(Refusal::NotFound(problem).about("version").into());
     }
     (from + 1..=to).map(|version| details(cx, version)).collect()

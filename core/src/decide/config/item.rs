@@ -210,9 +210,9 @@ impl Item {
     /// Rejects unknown fields, because ignoring a misspelled condition would widen a policy.
     pub(super) fn allow_only(&self, known: &[&str]) -> Result<(), Refusal> {
         match self.0.keys().find(|field| !known.contains(&field.as_str())) {
-            Some(field) => {
-                Err(Refusal::Invalid(format!("unknown field '{field}'; expected {}", known.join(", "))))
-            }
+            Some(field) => Err(Refusal::Invalid(
+                format!("unknown field '{field}'; expected {}", known.join(", ")).into(),
+            )),
             None => Ok(()),
         }
     }

@@ -46,7 +46,7 @@ pub(super) fn purpose(id: &ItemId, item: &Item) -> Option<Purpose> {
 pub(super) fn add_removals(targets: &mut Targets, stored: Vec<(ItemId, Item)>) -> Result<(), Refusal> {
     if targets.is_empty() {
         return Err(Refusal::Invalid(
-            "the file is empty, so pruning would remove the whole configuration".to_owned(),
+            "the file is empty, so pruning would remove the whole configuration".into(),
         ));
     }
     let managed: BTreeSet<Purpose> =

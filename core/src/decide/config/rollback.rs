@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use tessera_texts::text;
 
 use super::application::take_keys;
 use super::describe::current;
@@ -85,19 +86,14 @@ impl Request for RollbackConfig {
                 && now != after
                 && now != before
             {
-                return Err(
-                    Refusal::Conflict(format!("{id} has changed again since change {version}")).into()
-                );
+                return Err(Refusal::Conflict(text!(error_id_changed_again_since, id, version)).into());
             }
             if matches!(id.kind, Kind::Provider(_))
                 && now != before
                 && now.as_ref().is_some_and(|now| now.has("managed"))
             {
                 // The history has the provider's password, but the caller may not.
-                return Err(Refusal::Denied(format!(
-                    "{id} is managed and can be changed only with its password"
-                ))
-                .into());
+                return Err(Refusal::Denied(text!(error_id_managed_and_can, id)).into());
             }
             if id.kind == Kind::Realm && now.is_none() && before.is_some() {
                 plan.warnings

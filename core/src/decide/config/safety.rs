@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::admins::token_requirement::exemption;
@@ -30,10 +32,7 @@ pub(super) fn check_administrators(
     }
     check_sign_in(cx)?;
     let Some(reason) = lockout(cx, after)? else { return Ok(()) };
-    Err(Refusal::Conflict(format!(
-        "administrators might lock themselves out: {reason}; use --enforce to apply the change anyway"
-    ))
-    .into())
+    Err(Refusal::Conflict(text!(error_administrators_might_lock_themselves, reason)).into())
 }
 
 fn lockout(cx: &mut Context<'_>, after: &Arc<Configuration>) -> Result<Option<String>, Stop> {
@@ -77,9 +76,7 @@ pub(super) fn check_released(
     enforce: bool,
 ) -> Result<Option<String>, Refusal> {
     match released_caller(before, after) {
-        Some(problem) if !enforce => {
-            Err(Refusal::Conflict(format!("{problem}; use --enforce to apply the change anyway")))
-        }
+        Some(problem) if !enforce => Err(Refusal::Conflict(text!(error_problem_use_enforce_apply, problem))),
         warning => Ok(warning),
     }
 }
@@ -91,10 +88,7 @@ pub(super) fn check_exemptions(cx: &mut Context<'_>, after: &Configuration) -> R
         let [old, new] =
             [&*before, after].map(|side| exemption(&side.policies, login.as_str(), Subject::default()));
         if let (None, Some(policy)) = (old, new) {
-            return Err(Refusal::Conflict(format!(
-                "policy {policy} would let administrator {login} sign in without a token; take it out of the file, or use \
-                 --enforce to apply the change anyway"
-            )));
+            return Err(Refusal::Conflict(text!(error_policy_policy_would_let_administrator, policy, login)));
         }
     }
     Ok(())
@@ -151,8 +145,5 @@ pub(super) fn check_orphans(
     if is_allowed || problems.is_empty() {
         return Ok(problems);
     }
-    Err(Refusal::Conflict(format!(
-        "{}; move or delete the tokens first, or use --orphan-tokens",
-        problems.join("; ")
-    )))
+    Err(Refusal::Conflict(text!(error_problems_move_or_delete, problems = problems.join("; "))))
 }

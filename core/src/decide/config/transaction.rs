@@ -6,6 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::describe::{current, is_imported, pending_writes};
 use super::diff::{ItemDiff, diff};
 use super::item::{Item, ItemChange, ItemId, Kind, Targets};
@@ -113,10 +115,7 @@ impl Plan {
     ) -> Result<ChangeReport, Stop> {
         let version = history::extent(cx).current;
         if options.expected_version.is_some_and(|expected| expected != version) {
-            return Err(Refusal::Conflict(
-                "the configuration has changed since the preview; review the changes again".to_owned(),
-            )
-            .into());
+            return Err(Refusal::Conflict(text!(error_configuration_changed_since_preview)).into());
         }
         self.limit_work(cx)?;
         // Reporting a secret as unchanged confirms a guess. For other callers it counts as a write, which the guards judge.
@@ -199,8 +198,7 @@ impl Plan {
         let loads =
             cx.facts.answers.iter().filter(|(question, _)| matches!(question, Question::LoadResolver { .. }));
         if loads.count() > RESOLVER_LOADS_MAX {
-            let problem =
-                format!("the change involves more than {} resolvers; split it", RESOLVER_LOADS_MAX / 2);
+            let problem = text!(error_change_involves_more_than, value = RESOLVER_LOADS_MAX / 2);
             return Err(Refusal::Invalid(problem).into());
         }
         if self.targets.len() > SMALL_PLAN_MAX { cx.acquire_permit(LongList::Tokens, None) } else { Ok(()) }
@@ -328,8 +326,12 @@ fn imported_users_warning(id: &ItemId, target: Option<&Item>, stored: Option<&It
 /// Also masks the message, which may quote a value from the history.
 fn name_item(id: &ItemId, stop: Stop) -> Stop {
     match stop {
-        Stop::Refuse(Refusal::NotAllowed(problem)) => Refusal::NotAllowed(format!("{id}: {problem}")).into(),
-        Stop::Refuse(refusal) => refusal.reworded(mask(&format!("{id}: {refusal}"), Syntax::Text)).into(),
+        Stop::Refuse(Refusal::NotAllowed(problem)) => {
+            Refusal::NotAllowed(format!("{id}: {problem}").into()).into()
+        }
+        Stop::Refuse(refusal) => {
+            refusal.reworded(mask(&format!("{id}: {refusal}"), Syntax::Text).into()).into()
+        }
         Stop::Ask(_) | Stop::Defect(_) => stop,
     }
 }

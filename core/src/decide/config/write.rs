@@ -44,9 +44,9 @@ pub(super) fn set(
             || known.is_some_and(|field| matches!(field.value_type, FieldType::Mapping | FieldType::Json))
     };
     if let Some((field, _)) = item.0.iter().find(|(field, value)| value.is_object() && !is_mapping(field)) {
-        return Err(Refusal::Invalid(format!(
-            "'{field}' must be a value, or a table with from_file or from_env"
-        ))
+        return Err(Refusal::Invalid(
+            format!("'{field}' must be a value, or a table with from_file or from_env").into(),
+        )
         .into());
     }
     match id.kind {
@@ -100,16 +100,14 @@ fn set_setting(cx: &mut Context<'_>, id: &ItemId, item: &Item, origin: Origin) -
     if ResolverField::parse(&key).is_some()
         || matches!(LegacyProviderKey::parse(&key), Some(LegacyProviderKey::Config(_)))
     {
-        return Err(
-            Refusal::Invalid("define resolvers and providers in their own sections".to_owned()).into()
-        );
+        return Err(Refusal::Invalid("define resolvers and providers in their own sections".into()).into());
     }
     if key == DEFAULT_REALM {
         let is_set = SetDefaultRealm { realm: Some(value.clone()) }.decide(cx)?;
         return if is_set || value.is_empty() {
             Ok(())
         } else {
-            Err(Refusal::NotFound(format!("realm {value} not found")).into())
+            Err(Refusal::NotFound(format!("realm {value} not found").into()).into())
         };
     }
     if let Some(channel) = Channel::ALL.into_iter().find(|channel| channel.default_provider_key() == key) {
@@ -328,7 +326,7 @@ fn set_sink(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> 
         secrets: sent.into_iter().map(|kind| (kind, SecretText::new(item.text(kind.name())))).collect(),
     };
     if request.decide(cx)?.is_some() {
-        return Err(Refusal::Invalid("a webhook needs its signing 'secret'".to_owned()).into());
+        return Err(Refusal::Invalid("a webhook needs its signing 'secret'".into()).into());
     }
     require_kept(cx, id, kept.into_iter().map(SinkSecret::name))
 }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::roster_search::{check_length, prefetch_rosters, roster};
 use super::user::KnownUser;
 use super::{LoginMatch, UserLookup, match_login, outage, resolver_ref};
@@ -141,7 +143,9 @@ pub(crate) fn matches_condition(
         return Ok(is_member);
     }
     if effect.excludes && !is_readable(cx, group)? {
-        return Err(Refusal::Conflict(format!("failed to apply a policy: {}", unreadable(group))).into());
+        return Err(
+            Refusal::Conflict(text!(error_failed_apply_policy_group, group = unreadable(group))).into()
+        );
     }
     if may_hide(cx, &owner, entry, group)? {
         return Err(unknown_membership(group.resolver.as_str(), &group.name).into());
@@ -335,18 +339,17 @@ pub(crate) fn find_in(
     }
     let refusal = match (found.as_slice(), incomplete) {
         ([only], _) => return Ok(only.clone()),
-        ([], Some(spec)) => Refusal::Unavailable(format!(
-            "failed to look up group {name}: resolver {} cannot list all groups; check its account's permissions and size limit",
-            name_of(spec)
-        )),
-        ([], None) => Refusal::invalid("group", format!("group {name} not found")),
+        ([], Some(spec)) => {
+            Refusal::Unavailable(text!(error_failed_look_up_group, name, spec = name_of(spec)))
+        }
+        ([], None) => Refusal::invalid("group", text!(error_group_name_not_found, name)),
         (several, _) => {
             let choices = several.iter().take(5).map(|(stored, group)| {
                 let unique = if group.full_name.contains('=') { &group.full_name } else { &group.id };
                 format!("{}/{unique}", stored.resolver)
             });
             let choices = choices.collect::<Vec<_>>().join(" or ");
-            Refusal::invalid("group", format!("several groups are called {name}; use {choices}"))
+            Refusal::invalid("group", text!(error_several_groups_called_name_use, name, choices))
         }
     };
     Err(refusal.into())

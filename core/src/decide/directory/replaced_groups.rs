@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::links::Links;
 use super::user::UserLookup;
 use super::{groups, resolver_history, user_by_login};
@@ -37,7 +39,8 @@ pub(crate) fn rule_out(
         return Ok(());
     }
     let GroupV1 { name, resolver, .. } = group;
-    Err(Refusal::Conflict(format!("failed to apply a policy: group {name} belongs to resolver {resolver}, which has been replaced; name a group of {}", name_of(own))).into())
+    Err(Refusal::Conflict(text!(error_failed_apply_policy_group_name, name, resolver, own = name_of(own)))
+        .into())
 }
 
 /// Fails if deleting a replaced resolver would leave a policy undecidable for everyone.
@@ -57,9 +60,6 @@ pub(crate) fn check_deletion(cx: &mut Context<'_>, resolver: &str) -> Result<(),
     if policies.is_empty() || !configuration.sources.keys().any(|other| links.has_replaced(other, resolver)) {
         return Ok(());
     }
-    let text = format!(
-        "these policies still name groups of resolver {resolver}, and would reject every login: {}",
-        policies.join(", ")
-    );
+    let text = text!(error_these_policies_still_name, resolver, policies = policies.join(", "));
     Err(Refusal::Conflict(text).into())
 }

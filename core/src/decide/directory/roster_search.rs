@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::{outage, resolver_ref};
 use crate::configuration::Configuration;
 use crate::context::Context;
@@ -20,7 +22,7 @@ const TEXT_LEN_MAX: usize = 500;
 
 pub(crate) fn check_length(parameter: &str, text: &str) -> Result<(), Refusal> {
     if text.chars().count() > TEXT_LEN_MAX {
-        return Err(Refusal::invalid(parameter, format!("at most {TEXT_LEN_MAX} characters are allowed")));
+        return Err(Refusal::invalid(parameter, text!(error_at_most_text_len, text_len_max = TEXT_LEN_MAX)));
     }
     Ok(())
 }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use crate::context::{Context, Request};
 use crate::decide::rights::{GrantedRealms, granted_realms, require_all_rights};
 use crate::decide::usage::idle::job_state;
@@ -33,7 +35,7 @@ fn require_in_all_realms(cx: &mut Context<'_>, action: &str) -> Result<(), Stop>
     if granted_realms(cx, &[action])? == GrantedRealms::Everywhere {
         return Ok(());
     }
-    Err(Refusal::NotAllowed(format!("you do not have permission to {action} tokens in all realms")).into())
+    Err(Refusal::NotAllowed(text!(error_do_not_permission_action, action)).into())
 }
 
 /// Notes that `token.last_access` was turned on or off.

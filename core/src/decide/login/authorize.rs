@@ -299,6 +299,6 @@ pub(super) fn policy_violation(
     }
     let Some(expression) = login_user.policy_value(cx, &SERIAL)? else { return Ok(None) };
     let search = UnanchoredRegex::parse(&expression)
-        .map_err(|error| Refusal::Conflict(format!("policy action {}: {error}", SERIAL.name)))?;
+        .map_err(|error| Refusal::Conflict(format!("policy action {}: {error}", SERIAL.name).into()))?;
     Ok((!search.is_match(serial.as_str())).then_some(FailureReason::SerialNotAuthorized))
 }

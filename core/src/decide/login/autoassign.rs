@@ -349,7 +349,8 @@ fn assign(
         return Ok(None);
     }
     lockout::clear_lockout(&mut usage);
-    let limits = UsageLimits::from_info(&token.info).map_err(|error| Refusal::Conflict(error.to_string()))?;
+    let limits =
+        UsageLimits::from_info(&token.info).map_err(|error| Refusal::Conflict(error.to_string().into()))?;
     limits.count_success(&mut usage);
     if let Some(stamp) = last_access::access_time_to_record(&cx.view.configuration().settings, cx.facts.now) {
         usage.last_match_at = Some(stamp);

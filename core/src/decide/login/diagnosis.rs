@@ -7,6 +7,8 @@ mod reason;
 
 use std::net::IpAddr;
 
+use tessera_texts::text;
+
 pub use self::reason::DiagnosisReason;
 use super::application::has_pin;
 use super::dry_run::overview::visible_applications;
@@ -171,7 +173,7 @@ impl Diagnose {
         let configuration = cx.view.configuration();
         let (mut user, mut client) = (self.user.clone(), Client::at(&configuration, entered));
         if let Some(name) = application {
-            let missing = || Refusal::NotFound(format!("application {name} not found"));
+            let missing = || Refusal::NotFound(text!(common_application_name_not_found, name));
             let record = &configuration.application(name).ok_or_else(missing)?.record;
             client.radius_client.take_if(|gateway| !record.connection.radius_clients.contains(gateway));
             client.application = Some(name.clone());

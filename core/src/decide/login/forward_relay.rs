@@ -195,7 +195,7 @@ pub(super) fn refill(
         return Ok(None);
     };
     if !is_success(&reply) {
-        return Err(Refusal::Denied(error_message(&reply).to_owned()).into());
+        return Err(Refusal::Denied(error_message(&reply).into()).into());
     }
     cx.audit.success = true;
     Ok(Some(SecretText::new(reply.to_string())))
@@ -230,7 +230,7 @@ fn ask(cx: &mut Context<'_>, urls: &str, login: ForwardedLogin) -> Result<Option
 fn unavailable(cx: &mut Context<'_>, cause: &str) -> Stop {
     cx.note(cause);
     cx.record_failure_reason(FailureReason::ForwardUnavailable);
-    Refusal::Unavailable(FailureReason::ForwardUnavailable.sentence().to_owned()).into()
+    Refusal::Unavailable(FailureReason::ForwardUnavailable.sentence().into()).into()
 }
 
 fn error_message(reply: &Value) -> &str {

@@ -290,7 +290,7 @@ pub(crate) fn lasting_objection(
     };
     match BlockReason::check_token(cx, Some(user), serial)?.map(BlockReason::failure) {
         Some(reason) if reason.is_outage() => {
-            return Err(Refusal::Unavailable(reason.sentence().to_owned()).into());
+            return Err(Refusal::Unavailable(reason.sentence().into()).into());
         }
         Some(reason) => return Ok(Some(reason)),
         None => {}

@@ -31,7 +31,7 @@ impl Request for Pair {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let response = required(self.response.as_deref(), "pairing_response")?;
-        let refuse = |problem: PhoneError| Stop::from(Refusal::Invalid(problem.to_string()));
+        let refuse = |problem: PhoneError| Stop::from(Refusal::Invalid(problem.to_string().into()));
         let partition = partition_of(response).map_err(refuse)?;
         let key = existing_key(cx, partition)?.ok_or_else(|| refuse(PhoneError::Decryption))?;
         let paired = PairingResponse::open(response, &key).map_err(refuse)?;
@@ -131,7 +131,7 @@ impl Request for EnrollPhone {
     fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
         let serial = Serial::from(self.serial.as_str());
         // Return the same error in every case, to prevent serial enumeration.
-        let invalid = || Stop::from(Refusal::Denied("invalid or expired enrollment credential".to_owned()));
+        let invalid = || Stop::from(Refusal::Denied("invalid or expired enrollment credential".into()));
         let token = cx.view.token(&serial).filter(|token| token.token_type == TokenType::Push);
         let token = token.ok_or_else(invalid)?;
         let phone = PhoneEnrollment { credential: self.credential.expose(), public_key: &self.public_key };
@@ -168,7 +168,7 @@ fn verify_signature(
     let token = cx.view.token(&serial);
     let token = token.filter(|token| Phone { serial: &serial, token }.verify_signature(text, signature));
     // Use one message for both failures, to prevent serial enumeration.
-    token.map(|token| (serial, token)).ok_or_else(|| Refusal::Denied(INVALID_SIGNATURE_MESSAGE.to_owned()))
+    token.map(|token| (serial, token)).ok_or_else(|| Refusal::Denied(INVALID_SIGNATURE_MESSAGE.into()))
 }
 
 impl Request for Poll {
@@ -180,7 +180,7 @@ impl Request for Poll {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         if !is_fresh_timestamp(cx.facts.now, &self.timestamp, POLL_SKEW_SECONDS) {
-            return Err(Refusal::Invalid("the phone's clock is out of sync".to_owned())
+            return Err(Refusal::Invalid("the phone's clock is out of sync".into())
                 .about("timestamp")
                 .into());
         }
@@ -315,7 +315,7 @@ impl Request for UpdatePushAddress {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         if !is_fresh_timestamp(cx.facts.now, &self.timestamp, ADDRESS_SKEW_SECONDS) {
-            return Err(Refusal::Invalid("the phone's clock is out of sync".to_owned())
+            return Err(Refusal::Invalid("the phone's clock is out of sync".into())
                 .about("timestamp")
                 .into());
         }

@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::net::IpAddr;
 
+use tessera_texts::text;
+
 use super::application;
 use super::authorize::LoginUser;
 use super::chap;
@@ -61,7 +63,7 @@ pub(crate) fn find_radius_client<'c>(
     name: &str,
 ) -> Result<&'c RadiusClientEntry, Refusal> {
     let found = configuration.radius_clients.iter().find(|client| client.name.as_str() == name);
-    found.ok_or_else(|| Refusal::NotFound(format!("RADIUS client {name} not found")))
+    found.ok_or_else(|| Refusal::NotFound(text!(error_radius_client_name_not, name)))
 }
 
 impl Request for RadiusLogin {

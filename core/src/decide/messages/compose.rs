@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use tessera_texts::text;
+
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
@@ -84,7 +86,7 @@ pub fn providers(
         value(cx, action, recipient.policy_subject())?.filter(|text| !text.trim().is_empty())
     else {
         let default = configured.default_provider().cloned();
-        let missing = || Refusal::Conflict(format!("no {} provider is configured", channel.name()));
+        let missing = || Refusal::Conflict(text!(error_no_name_provider_configured, name = channel.name()));
         return Ok(vec![default.ok_or_else(missing)?]);
     };
     let mut known: Vec<ProviderName> = Vec::new();
@@ -100,7 +102,7 @@ pub fn providers(
         }
     }
     if known.is_empty() {
-        let text = format!("none of the {} providers listed in the policy exists", channel.name());
+        let text = text!(error_none_name_providers_listed, name = channel.name());
         return Err(Refusal::Conflict(text).into());
     }
     Ok(known)
@@ -151,7 +153,7 @@ pub fn address(
     };
     let found = user_address.unwrap_or(token_address).trim();
     if found.is_empty() {
-        return Err(Refusal::Conflict(format!("the token has no recipient ({attribute})")).into());
+        return Err(Refusal::Conflict(text!(error_token_no_recipient_attribute, attribute)).into());
     }
     Ok(found.to_owned())
 }
@@ -203,7 +205,7 @@ pub fn notification_provider(
     let Some(name) = words(&raw).find_map(|word| word.strip_prefix("email::")) else { return Ok(None) };
     let name = ProviderName::from(name);
     if !cx.view.configuration().providers_of(Channel::Email).names.contains(&name) {
-        return Err(Refusal::Conflict(format!("notification email provider '{name}' not found")).into());
+        return Err(Refusal::Conflict(text!(error_notification_email_provider_name, name)).into());
     }
     Ok(Some(name))
 }

@@ -7,6 +7,8 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::notifications::compose_notice;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
@@ -165,7 +167,11 @@ fn find_owner(
         Some(UserLookup::Absent) => Ok(None),
         Some(UserLookup::Unavailable(_)) | None => {
             unavailable.insert(owner.resolver.clone());
-            Err(Refusal::Unavailable(format!("resolver {} is unavailable", name_of(&owner.resolver))).into())
+            Err(Refusal::Unavailable(text!(
+                error_resolver_resolver_unavailable,
+                resolver = name_of(&owner.resolver)
+            ))
+            .into())
         }
     }
 }

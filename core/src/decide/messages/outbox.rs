@@ -5,6 +5,8 @@
 //! that node dies, the leader takes over when the claim expires. A message is sent twice only if the outcome of the
 //! first delivery attempt is unknown, and both copies are identical.
 
+use tessera_texts::text;
+
 use crate::record::{ChallengeV1, Channel, IndexKey, Key, MessageV1, Record, TokenV1};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -125,7 +127,7 @@ pub(crate) fn enqueue(
 
 fn seal(cx: &mut Context<'_>, id: &TransactionId, content: &Content) -> Result<Sealed, Stop> {
     let text = serde_json::to_string(content).map(SecretText::new);
-    let text = text.map_err(|_| Refusal::Internal("failed to serialize the message".to_owned()))?;
+    let text = text.map_err(|_| Refusal::Internal("failed to serialize the message".into()))?;
     Ok(cx.seal(Purpose::Message, id.as_str(), text.expose().as_bytes())?)
 }
 
@@ -144,10 +146,7 @@ pub(crate) fn send_pin_email(
 ) -> Result<(), Stop> {
     let to = user.entry.attributes.get("email").map(|text| text.trim()).unwrap_or_default();
     if to.is_empty() {
-        return Err(Refusal::Conflict(
-            "failed to send the token PIN: the user has no email address".to_owned(),
-        )
-        .into());
+        return Err(Refusal::Conflict(text!(error_failed_send_token_pin)).into());
     }
     let id = fresh_id(cx, 0)?;
     let text = MailText {

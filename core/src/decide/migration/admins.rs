@@ -54,7 +54,7 @@ fn migrate(cx: &mut Context<'_>, admin: &SourceAdmin) -> Result<Outcome, Stop> {
     let login = validate_admin_login(Some(&admin.username))?;
     admin.password.validate().map_err(|error| Refusal::invalid("password", error.to_string()))?;
     if cx.view.get(&Key::ApiKey(login.into())).is_some() {
-        return Err(Refusal::Conflict(format!("'{login}' is the name of an API key")).into());
+        return Err(Refusal::Conflict(format!("'{login}' is the name of an API key").into()).into());
     }
     let (keyring, hash) = (cx.facts.keyring, admin.password.to_stored());
     let hash = hash.expose().as_bytes();

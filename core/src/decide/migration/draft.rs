@@ -85,7 +85,7 @@ pub(super) fn convert(
         let sealed = cx.seal(Purpose::Seed, &shared_secret_context(serial.as_str()), secret.as_bytes())?;
         token_info::set_text(&mut token.info, SHARED_SECRET, &sealed.to_text());
     }
-    check_limits(&token.info).map_err(|error| Refusal::Invalid(error.to_string()))?;
+    check_limits(&token.info).map_err(|error| Refusal::Invalid(error.to_string().into()))?;
     size_limits::check_token(&token, None)?;
     Ok(ConvertedToken { serial, token, usage: UsageV1 { info: usage.info, ..convert_usage(cx, source) } })
 }
@@ -225,7 +225,7 @@ fn set_common_fields(
         token.realms.push(match configuration.find_realm(name.as_str()) {
             Some(realm) => realm,
             None if references == References::Optional => name,
-            None => return Err(Refusal::NotFound(format!("realm {name} not found"))),
+            None => return Err(Refusal::NotFound(format!("realm {name} not found").into())),
         });
     }
     token.realms.sort_unstable();

@@ -73,7 +73,7 @@ impl Request for MigratePolicies {
         for policy in &self.policies {
             outcomes.push(match names.insert(&policy.name) {
                 true => Outcome::catch_refusal(migrate(cx, &mut writer, policy))?,
-                false => Outcome::Failed(Refusal::Conflict("two policies have this name".to_owned())),
+                false => Outcome::Failed(Refusal::Conflict("two policies have this name".into())),
             });
         }
         let has_failed = outcomes.iter().any(Outcome::is_failed);
@@ -114,7 +114,7 @@ fn migrate(cx: &mut Context<'_>, writer: &mut PolicyWriter, policy: &SourcePolic
     let stored = stored_fingerprint(cx, key, name)?.unwrap_or_default();
     if outcome == Outcome::Unchanged && before != Some(stored) {
         let problem = "a different policy in Tessera already has this name; rename or delete it";
-        return Err(Refusal::Conflict(problem.to_owned()).into());
+        return Err(Refusal::Conflict(problem.into()).into());
     }
     cx.view.put(baseline_key, Record::MigratedItem(MigratedItemV1 { key, source, stored }));
     cx.rows.push(AuditRowV1 { success: true, info, ..AuditRowV1::default() });
@@ -128,7 +128,7 @@ fn check_caller_keeps_access(cx: &mut Context<'_>, writer: &PolicyWriter) -> Res
     cx.view.override_configuration(current);
     match access {
         Err(Stop::Refuse(refusal)) => {
-            Err(Refusal::Conflict(format!("these policies would lock you out: {refusal}")).into())
+            Err(Refusal::Conflict(format!("these policies would lock you out: {refusal}").into()).into())
         }
         access => access,
     }

@@ -64,9 +64,7 @@ fn migrate(cx: &mut Context<'_>, source: &SourceToken, references: References) -
         return Ok(Outcome::Created);
     };
     if existing.baseline.is_none() && existing.differences.contains(&Field::Seed) {
-        return Err(
-            Refusal::Conflict("a different token in Tessera already has this serial".to_owned()).into()
-        );
+        return Err(Refusal::Conflict("a different token in Tessera already has this serial".into()).into());
     }
     if !existing.is_changed_locally && !existing.differences.is_empty() {
         store(cx, source, existing.merge_into(converted))?;

@@ -32,7 +32,9 @@ impl Request for ListUsers {
         cx.acquire_permit(LongList::Users, None)?;
         let Answer::Roster(roster) = cx.ask(Question::Roster { resolver, freshness: Freshness::Current })?
         else {
-            return Err(Refusal::Conflict(format!("failed to list the users of resolver {name}")).into());
+            return Err(
+                Refusal::Conflict(format!("failed to list the users of resolver {name}").into()).into()
+            );
         };
         let roster = roster.clone();
         cx.audit.success = true;

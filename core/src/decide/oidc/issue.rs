@@ -105,10 +105,9 @@ impl TokenClient {
         };
         let (configuration, now) = (cx.view.configuration(), cx.facts.now);
         let Some(issuer) = configuration.oidc_issuer().filter(|_| client.algorithm == self.algorithm) else {
-            return Err(Refusal::Unavailable(
-                "the public URL or the signing algorithm has changed".to_owned(),
-            )
-            .into());
+            return Err(
+                Refusal::Unavailable("the public URL or the signing algorithm has changed".into()).into()
+            );
         };
         let (scopes, expires_at) =
             (authorization.scopes, now.plus_seconds(client.options.token_lifetime().into()));

@@ -1,5 +1,7 @@
 //! Permission to read the login statistics. The counts themselves come from the audit log.
 
+use tessera_texts::text;
+
 use crate::context::{Context, Request};
 use crate::decide::admins::own_permissions::{AdminView, GetOwnRights};
 use crate::decision::{Refusal, Stop};
@@ -11,7 +13,7 @@ pub const REQUIRED_RIGHT: &str = "admin/show";
 /// Returns the realms whose logins the administrator may count, or `None` for all realms.
 pub fn visible_realms(rights: &AdminView) -> Result<Option<Vec<RealmName>>, Refusal> {
     if !rights.has_right_in_any_realm(REQUIRED_RIGHT) {
-        return Err(Refusal::NotAllowed(format!("you do not have the '{REQUIRED_RIGHT}' permission")));
+        return Err(Refusal::NotAllowed(text!(error_do_not_required_right, required_right = REQUIRED_RIGHT)));
     }
     let granted = rights.by_realm.iter().filter(|(_, rights)| rights.contains(REQUIRED_RIGHT));
     Ok((!rights.has_right_in_realms(REQUIRED_RIGHT, &[]))

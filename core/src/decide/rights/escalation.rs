@@ -10,6 +10,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::event_sinks::require_sink_rights;
 use super::grants::{Grants, local_identity};
 use super::protected_accounts::{
@@ -104,10 +106,7 @@ fn check_role_boundaries(cx: &mut Context<'_>, after: &PolicySet) -> Result<(), 
         return Ok(());
     }
     if let Some(scope) = after.open_permission_scopes().next().filter(|_| after.has_roles()) {
-        let problem = format!(
-            "scope {scope} would have no active policy, which would open it to every role; give another \
-             administrator the Owner role first"
-        );
+        let problem = text!(error_scope_scope_would_no, scope);
         return Err(Refusal::Conflict(problem).into());
     }
     // A role for one group or user has put the whole resolver into the admin realm.
@@ -119,10 +118,7 @@ fn check_role_boundaries(cx: &mut Context<'_>, after: &PolicySet) -> Result<(), 
             && Grants::upper_bound(cx, before, anyone)?.is_empty()
             && !Grants::upper_bound(cx, after, anyone)?.is_empty()
         {
-            let problem = format!(
-                "this change would make every user of resolver {resolver} an administrator; name the \
-                 administrators in the policy, or remove the resolver from realm {ADMIN_REALM}"
-            );
+            let problem = text!(error_change_would_make_every, resolver, admin_realm = ADMIN_REALM);
             return Err(Refusal::Conflict(problem).into());
         }
     }

@@ -18,7 +18,7 @@ pub(crate) fn require_sink_rights(cx: &mut Context<'_>) -> Result<(), Stop> {
     if lacks_audit_scope(cx) {
         let problem =
             "you do not have permission to manage event sinks; the API key also needs the scope audit:read";
-        return Err(Refusal::NotAllowed(problem.to_owned()).into());
+        return Err(Refusal::NotAllowed(problem.into()).into());
     }
     Ok(())
 }

@@ -1,6 +1,8 @@
 //! A scope without an active policy is open to every administrator, as in LinOTP. That serves the first Owner and migrated
 //! sites, so no change lets anyone else into such a scope.
 
+use tessera_texts::text;
+
 use super::grants::{Grants, local_holders, local_identity};
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
@@ -41,9 +43,5 @@ pub(super) fn check_writes(cx: &mut Context<'_>, after: &PolicySet) -> Result<()
 }
 
 fn refusal(scope: Scope, holder: &Holder) -> Stop {
-    Refusal::Conflict(format!(
-        "scope {scope} would have no active policy, which would open it to {holder}; assign roles with \
-         `tessera admin role set`, and keep their policies"
-    ))
-    .into()
+    Refusal::Conflict(text!(error_scope_scope_would_no_active, scope, holder)).into()
 }

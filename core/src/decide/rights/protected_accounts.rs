@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::grants::{Grants, local_admins, local_identity};
 use crate::context::{Context, Request};
 use crate::decide::directory::user::KnownUser;
@@ -78,10 +80,7 @@ pub(crate) fn require_all_rights(cx: &mut Context<'_>, operation: &str) -> Resul
     if has_all_rights(cx)? {
         return Ok(());
     }
-    Err(Refusal::NotAllowed(format!(
-        "you do not have permission to {operation}; this requires the Owner role"
-    ))
-    .into())
+    Err(Refusal::NotAllowed(text!(error_do_not_permission_operation, operation)).into())
 }
 
 /// Returns the users who have an administrative permission that `actor` lacks, or any administrative permission if
@@ -169,9 +168,7 @@ fn look_up(
 ) -> Result<Vec<Arc<UserEntry>>, Stop> {
     let unavailable = || {
         let name = name_of(spec);
-        Refusal::Unavailable(format!(
-            "cannot check whether the user is an administrator: resolver {name} is unavailable"
-        ))
+        Refusal::Unavailable(text!(error_cannot_check_whether_user, name))
     };
     let configuration = cx.view.configuration();
     let policies = configuration
@@ -191,7 +188,7 @@ fn look_up(
     // Split the lookup budget among the admin realm's resolvers, not counting the local one.
     let limit = LOOKUPS_MAX / admin_resolvers.saturating_sub(1).max(1);
     if ids.len() > limit {
-        let problem = format!("only an Owner can change the tokens of more than {limit} users at once");
+        let problem = text!(error_only_owner_can_change, limit);
         return Err(Refusal::Denied(problem).into());
     }
     let resolver = resolver_ref(cx, spec).ok_or_else(unavailable)?;
@@ -217,8 +214,8 @@ fn look_up(
 }
 
 pub(super) fn protected_account_error() -> Stop {
-    let text = "you do not have permission to manage an administrator who has permissions that you lack";
-    Refusal::NotAllowed(text.to_owned()).into()
+    let text = text!(error_do_not_permission_manage);
+    Refusal::NotAllowed(text).into()
 }
 
 /// Fails if one of the users is protected from the caller.

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use super::{GrantedRealms, permission_denied};
 use crate::context::Context;
 use crate::context::view::TokenChange;
@@ -82,9 +84,9 @@ pub(crate) fn check_widening(cx: &Context<'_>) -> Result<(), Stop> {
         let was_active = before.as_ref().is_some_and(|token| token.active);
         let was_limited = before.is_some_and(|token| token.owner == after.owner && !token.realms.is_empty());
         let problem = if after.active && !was_active && after.realms.iter().any(is_placeholder) {
-            format!("the realm of token {serial} was deleted; set the token's realms first")
+            text!(error_realm_token_serial_deleted, serial)
         } else if was_limited && after.realms.is_empty() && !cx.may_clear_realms {
-            format!("token {serial} would become valid in all realms; name an existing realm")
+            text!(error_token_serial_would_become, serial)
         } else {
             continue;
         };

@@ -1,5 +1,7 @@
 //! Global permissions, which are independent of realms: configuration, audit log, tools, monitoring and cluster.
 
+use tessera_texts::text;
+
 use super::super::policy_lookup::{PolicyTarget, subject};
 use crate::context::{Context, Request};
 use crate::decision::facts::is_api_key;
@@ -50,7 +52,8 @@ pub(crate) fn require(cx: &mut Context<'_>, action: &Action<bool>) -> Result<(),
     if is_granted(cx, action)? {
         return Ok(());
     }
-    Err(Refusal::NotAllowed(format!("you do not have permission to {}", describe_action(action))).into())
+    Err(Refusal::NotAllowed(text!(error_do_not_permission_action_inline, action = describe_action(action)))
+        .into())
 }
 
 fn describe_action(action: &Action<bool>) -> String {
@@ -215,7 +218,7 @@ mod tests {
             (&cluster::BACKUP, "manage the cluster: cluster/backup"),
         ] {
             add_policy_for(&mut state, "p", action.scope.name(), "*", "somebody");
-            let refusal = Refusal::NotAllowed(format!("you do not have permission to {text}"));
+            let refusal = Refusal::NotAllowed(format!("you do not have permission to {text}").into());
             assert_eq!(state.run(&Permission(action)), Err(refusal));
         }
     }

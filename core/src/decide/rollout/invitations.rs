@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::{Text, text};
+
 use super::job_store::{RECIPIENTS_PER_CHUNK, chunk_key, read_chunk, read_job, write_job};
 use super::realm_users;
 use super::recipient::revoke_link;
@@ -40,7 +42,7 @@ const JOBS_MAX: usize = 500;
 pub(super) fn check_configuration(configuration: &Configuration) -> Result<(), Refusal> {
     link_base_url(configuration)?;
     if configuration.providers_of(Channel::Email).names.is_empty() {
-        return Err(Refusal::Conflict("no email provider is configured".to_owned()));
+        return Err(Refusal::Conflict(text!(error_no_email_provider_configured)));
     }
     Ok(())
 }
@@ -56,7 +58,7 @@ fn check_options(options: &InvitationOptionsV1) -> Result<(), Refusal> {
         ("reminder_days", options.reminder_interval_days, 1, VALID_DAYS_MAX),
     ] {
         if !(min..=max).contains(&value) {
-            return Err(Refusal::invalid(name, format!("must be between {min} and {max}")));
+            return Err(Refusal::invalid(name, text!(error_must_between_min_and, min, max)));
         }
     }
     Ok(())
@@ -134,20 +136,16 @@ impl Request for StartInvitations {
 
 impl StartInvitations {
     fn recipients(&self, cx: &mut Context<'_>, realm: &RealmName) -> Result<Vec<RecipientV1>, Stop> {
-        let reject = |problem: String| Err(Refusal::Conflict(problem).into());
+        let reject = |problem: Text| Err(Refusal::Conflict(problem).into());
         let mut logins = Vec::new();
         for users in
             realm_users::load(cx, std::slice::from_ref(realm), &self.filter.search, Freshness::Current)?
         {
             if let Some(name) = users.unavailable_resolvers.first() {
-                return Err(
-                    Refusal::Unavailable(format!("failed to list the users of resolver {name}")).into()
-                );
+                return Err(Refusal::Unavailable(text!(error_failed_list_users_resolver, name)).into());
             }
             if let Some(name) = users.truncated_resolvers().next() {
-                return reject(format!(
-                    "resolver {name} returned only some of its users; raise the directory's size limit for the bind account"
-                ));
+                return reject(text!(error_resolver_name_returned_only, name));
             }
             let found = users.matching(&self.filter.group, cx.facts.now).into_iter();
             logins.extend(
@@ -159,15 +157,12 @@ impl StartInvitations {
         logins.sort_unstable();
         logins.dedup();
         if logins.is_empty() {
-            return reject("no matching user needs an invitation".to_owned());
+            return reject(text!(error_no_matching_user_needs));
         }
         if logins.len() > RECIPIENTS_MAX
             || logins.iter().map(|login| login.len()).sum::<usize>() > LOGIN_BYTES_MAX
         {
-            return reject(format!(
-                "{} users are too many for one job; invite them group by group",
-                logins.len()
-            ));
+            return reject(text!(error_count_users_too_many, count = logins.len()));
         }
         Ok(logins.into_iter().map(|login| RecipientV1 { login, ..RecipientV1::default() }).collect())
     }
@@ -177,14 +172,11 @@ impl StartInvitations {
 fn reserve_id(cx: &mut Context<'_>, realm: &RealmName) -> Result<u32, Refusal> {
     let jobs = all_jobs(cx.view.untracked_state());
     if let Some(job) = jobs.iter().find(|job| job.realm == *realm && job.phase == JobPhase::Inviting) {
-        let problem =
-            format!("job {} is still sending invitations in realm {realm}; wait for it or cancel it", job.id);
+        let problem = text!(error_job_id_still_sending, id = job.id, realm);
         return Err(Refusal::Conflict(problem));
     }
     if jobs.len() >= JOBS_MAX {
-        return Err(Refusal::Conflict(format!(
-            "the limit of {JOBS_MAX} invitation jobs is reached; wait until old jobs expire"
-        )));
+        return Err(Refusal::Conflict(text!(error_limit_jobs_max_invitation, jobs_max = JOBS_MAX)));
     }
     let id = jobs.first().map_or(1, |newest| newest.id.saturating_add(1));
     // Concurrent requests would choose the same ID. Reading the key makes one of them conflict at commit.
@@ -213,7 +205,7 @@ impl Request for ListInvitationJobs {
 }
 
 fn not_found(id: u32) -> Refusal {
-    Refusal::NotFound(format!("invitation job {id} not found")).about("id")
+    Refusal::NotFound(text!(error_invitation_job_id_not, id)).about("id")
 }
 
 /// Returns a job. A job that the caller may not see is reported as missing.
@@ -289,7 +281,7 @@ impl Request for ChangeInvitationJob {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let actions = INVITABLE_TYPES.map(|token_type| admin::init_action_name(token_type.name()));
         if granted_realms(cx, &actions.each_ref().map(String::as_str))?.is_empty() {
-            return Err(Refusal::NotAllowed("you may not enroll tokens in any realm".to_owned()).into());
+            return Err(Refusal::NotAllowed(text!(error_may_not_enroll_tokens)).into());
         }
         visible_job(cx, self.id)?;
         let mut job = read_job(cx, self.id).ok_or_else(|| not_found(self.id))?;
@@ -299,9 +291,8 @@ impl Request for ChangeInvitationJob {
         match self.change {
             JobChange::Remind if job.can_remind(now) => job.start_pass(JobPhase::Reminding, now),
             JobChange::Remind => {
-                let problem =
-                    "cannot send reminders: the job is still sending, was cancelled or has no valid links";
-                return Err(Refusal::Conflict(problem.to_owned()).into());
+                let problem = text!(error_cannot_send_reminders_job);
+                return Err(Refusal::Conflict(problem).into());
             }
             JobChange::Cancel | JobChange::Revoke
                 if matches!(job.phase, JobPhase::Revoking | JobPhase::Finished) => {}

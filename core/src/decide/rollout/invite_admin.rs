@@ -1,5 +1,7 @@
 //! The enrollment link for someone who has just become an administrator.
 
+use tessera_texts::text;
+
 use crate::context::{Context, Request};
 use crate::decide::admins::roles::HolderParams;
 use crate::decide::admins::session::find_account;
@@ -33,10 +35,9 @@ impl Request for InviteAdmin {
             let (realm, res_conf) = (Some(ADMIN_REALM.to_owned()), Some(holder.resolver().to_owned()));
             let token = Init { user: UserParams { user: account.login, realm, res_conf }, ..Init::default() };
             return match (Invite { token, send_email: false }).decide(cx) {
-                Err(Stop::Refuse(cause)) => Err(Refusal::Conflict(format!(
-                    "{holder} is now an administrator, but got no enrollment link: {cause}"
-                ))
-                .into()),
+                Err(Stop::Refuse(cause)) => {
+                    Err(Refusal::Conflict(text!(error_holder_now_administrator_but, holder, cause)).into())
+                }
                 result => result.map(Some),
             };
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use data_encoding::HEXLOWER;
+use tessera_texts::text;
 
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
@@ -111,7 +112,7 @@ fn find_user(
 
 fn check_resolvers(cx: &Context<'_>, job: &InvitationJobV1) -> Result<(), Refusal> {
     if cx.resolver_unavailable {
-        return Err(Refusal::Unavailable(format!("a resolver of realm {} is unavailable", job.realm)));
+        return Err(Refusal::Unavailable(text!(error_resolver_realm_realm_unavailable, realm = job.realm)));
     }
     Ok(())
 }

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::realm_users::{self, Member, RealmUsers, permitted_realms, realms_with_visible_status};
 use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::check_length;
@@ -43,9 +45,12 @@ impl UserFilter {
         cx.audit.realm = realm.as_str().into();
         require_realm(cx, &admin::USERLIST, Some(&realm))?;
         if !realms.contains(&realm) {
-            return Err(
-                Refusal::unusable(ErrorKind::NotFound, "realm", format!("realm {realm} not found")).into()
-            );
+            return Err(Refusal::unusable(
+                ErrorKind::NotFound,
+                "realm",
+                text!(error_realm_realm_not_found, realm),
+            )
+            .into());
         }
         Ok(vec![realm])
     }

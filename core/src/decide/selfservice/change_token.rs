@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, TokenIntent};
 use crate::decide::pin::{store_device_pin, store_pin};
@@ -245,10 +247,7 @@ fn enable(cx: &mut Context<'_>, session: &Session, serial: &Serial, token: &Toke
         return Ok(());
     }
     if is_unverified(&token.info) || token.token_type.rules().pending_state(&token.info).is_some() {
-        return Err(Refusal::Conflict(format!(
-            "token {serial} cannot be enabled until its enrollment is complete"
-        ))
-        .into());
+        return Err(Refusal::Conflict(text!(error_token_serial_cannot_enabled, serial)).into());
     }
     let scope = EnrollmentScope::for_user(&session.user);
     check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &token.realms)?;

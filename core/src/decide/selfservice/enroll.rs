@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::rights;
 use crate::context::{Context, TokenIntent};
 use crate::decide::directory::user::{KnownUser, non_empty};
@@ -153,10 +155,7 @@ fn pending_token(
 fn enroll(cx: &mut Context<'_>, session: &mut Session, params: &Init) -> Result<EnrolledToken, Stop> {
     let mut init = sanitize_params(cx, session, params)?;
     if params.pin.is_none() && session.is_permitted(cx, SET_OTP_PIN.name)? {
-        return Err(Refusal::NotAllowed(
-            "The policy settings do not allow you to enroll a token without a PIN".to_owned(),
-        )
-        .into());
+        return Err(Refusal::NotAllowed(text!(error_policy_settings_do_not)).into());
     }
     if let Some(serial) = non_empty(params.serial.as_deref()) {
         // Reject an existing serial, because re-enrolling could take over another user's token or bypass the delete
@@ -164,7 +163,7 @@ fn enroll(cx: &mut Context<'_>, session: &mut Session, params: &Init) -> Result<
         // A removed token's serial stays in use while forward tokens point to it.
         let parsed = crate::token::serial::parse(serial)?;
         if cx.view.token(&parsed).is_some() || !ForwardTokens::default().to(cx, &parsed).is_empty() {
-            return Err(Refusal::Conflict(format!("serial {serial} is already in use"))
+            return Err(Refusal::Conflict(text!(error_serial_serial_already_in, serial))
                 .about("serial")
                 .into());
         }
@@ -284,10 +283,7 @@ fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Re
         if given.as_deref().is_some_and(|given| given.trim() != stored)
             && value(cx, action, session.policy_subject())? == Some(0)
         {
-            let text = format!(
-                "The policy settings do not allow you to use a different number or address: {}",
-                action.name
-            );
+            let text = text!(error_policy_settings_do_not_allow, name = action.name);
             return Err(Refusal::NotAllowed(text).into());
         }
         // Ignore a user-supplied seed, since anyone who knows the seed can compute the codes without the phone.

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::{Label, Text, msg, text};
+
 use crate::context::Context;
 use crate::decide::foreign_pin;
 use crate::decide::pin::store_pin;
@@ -47,21 +49,18 @@ impl PinRule {
     }
 
     pub(super) fn check(&self, settings: &Settings, pin: &SecretText) -> Result<(), Refusal> {
-        let invalid = |problem: String| Err(Refusal::InvalidPin(problem));
+        let invalid = |problem: Text| Err(Refusal::InvalidPin(problem));
         let pin = to_nfc(pin.expose());
         let length = pin.chars().count();
         if length < self.min_length {
-            return invalid(format!(
-                "the PIN is too short: it needs at least {} characters",
-                self.min_length
-            ));
+            return invalid(text!(error_pin_too_short_needs, min_length = self.min_length));
         }
         if let Some(max) = self.max_length.filter(|max| length > *max) {
-            return invalid(format!("the PIN is too long: the maximum is {max} characters"));
+            return invalid(text!(error_pin_too_long_maximum, max));
         }
         if self.character_classes.is_empty() {
             if self.forbids_other_character_classes {
-                return invalid(format!("policy action {} allows no characters", OTP_PIN_CONTENTS.name));
+                return invalid(text!(error_policy_action_name_allows, name = OTP_PIN_CONTENTS.name));
             }
             return Ok(());
         }
@@ -70,11 +69,11 @@ impl PinRule {
             .iter()
             .find(|group| self.forbids_other_character_classes && !self.character_classes.contains(**group))
         {
-            return invalid(format!("the PIN must not contain {}", name(*other)));
+            return invalid(text!(error_pin_must_not_contain, other = name(*other)));
         }
         match self.character_classes.chars().find(|group| !found.contains(group)) {
             Some(missing) if self.requires_all_classes || found.is_empty() => {
-                invalid(format!("the PIN must contain {}", name(missing)))
+                invalid(text!(error_pin_must_contain_missing, missing = name(missing)))
             }
             Some(_) | None => Ok(()),
         }
@@ -89,8 +88,10 @@ fn char_classes(settings: &Settings, pin: &str) -> Result<BTreeSet<char>, Refusa
     {
         let key = format!("linotpPolicy.pin_{group}");
         let pattern = UnanchoredRegex::parse(class);
-        patterns
-            .push((group, pattern.map_err(|error| Refusal::Conflict(format!("setting {key}: {error}")))?));
+        patterns.push((
+            group,
+            pattern.map_err(|error| Refusal::Conflict(format!("setting {key}: {error}").into()))?,
+        ));
     }
     let classify = |ch: char| {
         let found = patterns.iter().find(|(_, pattern)| pattern.is_match(ch.encode_utf8(&mut [0; 4])));
@@ -99,12 +100,12 @@ fn char_classes(settings: &Settings, pin: &str) -> Result<BTreeSet<char>, Refusa
     Ok(pin.chars().map(classify).collect())
 }
 
-const fn name(group: char) -> &'static str {
+const fn name(group: char) -> Label {
     match group {
-        'c' => "letters",
-        'n' => "digits",
-        's' => "special characters",
-        _ => "characters other than letters, digits and special characters",
+        'c' => msg::portal_letters,
+        'n' => msg::portal_digits,
+        's' => msg::error_special_characters,
+        _ => msg::error_characters_other_than_letters,
     }
 }
 
@@ -161,7 +162,7 @@ pub(super) fn set_first_pin(
     if pin.is_none() && token.token_type == TokenType::Fido2 && !passkeys_need_pin(cx, session)? {
         return Ok(());
     }
-    set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::InvalidPin("a PIN is required".to_owned()))?)
+    set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::InvalidPin(text!(error_pin_required)))?)
 }
 
 pub(super) fn inherit_pin(

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use crate::audit::account::account_of;
 use crate::configuration::application::Application;
 use crate::context::{Context, Request};
@@ -277,10 +279,7 @@ impl Session {
         if self.is_permitted(cx, action)? {
             return Ok(());
         }
-        Err(Refusal::NotAllowed(format!(
-            "The policy settings do not allow you to issue this request: {action}"
-        ))
-        .into())
+        Err(Refusal::NotAllowed(text!(error_policy_settings_do_not_allow_issue, action)).into())
     }
 
     /// Returns true if this session started the token's pending enrollment.

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::rights;
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::detail::{PUSH_CONFIRMED, Step};
@@ -126,7 +128,7 @@ impl SelfServiceAction for VerifyFactor {
         let is_userservice_login =
             self.purpose == VerifyPurpose::SignIn && session.kind == SessionKind::Userservice;
         if is_userservice_login && session.record.stage == SessionStage::Complete {
-            return Err(Refusal::Conflict("the session is already signed in".to_owned()).into());
+            return Err(Refusal::Conflict(text!(error_session_already_signed_in)).into());
         }
         let (mut tokens, mut types, mut is_prompt) = (Vec::new(), Vec::new(), false);
         let login = log_in_user(cx, session.kind.entry(), &session.user, |cx, _| {
@@ -244,11 +246,9 @@ impl VerifyFactor {
             return Ok(tokens);
         }
         let [(serial, token)] = tokens.as_slice() else {
-            return Err(Refusal::NotFound(
-                "the transaction id must match exactly one open challenge".to_owned(),
-            )
-            .about("transactionid")
-            .into());
+            return Err(Refusal::NotFound("the transaction id must match exactly one open challenge".into())
+                .about("transactionid")
+                .into());
         };
         if !session.is_enrolling(serial, token) {
             self.check_permission(cx, session, token)?;

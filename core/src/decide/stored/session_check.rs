@@ -6,6 +6,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use super::sessions;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, resolver_ref};
@@ -143,7 +145,7 @@ fn find_user(cx: &mut Context<'_>, record: &SessionV1) -> Result<Option<KnownUse
 }
 
 fn outage() -> Stop {
-    Refusal::Unavailable("the resolver is unavailable".to_owned()).into()
+    Refusal::Unavailable(text!(error_resolver_unavailable)).into()
 }
 
 /// Returns the value to record in a proof, unless the directory does not tell.

@@ -20,7 +20,7 @@ pub(crate) fn fresh_id(cx: &mut Context<'_>, suffix_len: u32) -> Result<Transact
             return Ok(id);
         }
     }
-    Err(Refusal::Unavailable("failed to find an unused transaction id".to_owned()))
+    Err(Refusal::Unavailable("failed to find an unused transaction id".into()))
 }
 
 fn random_numeric_id(random: &mut Random, length: u32) -> TransactionId {

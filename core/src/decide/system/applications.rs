@@ -12,6 +12,8 @@ mod tests;
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 pub use crate::decide::rollout::application_users::Enrollment;
 pub use keys::{AddApplicationKey, AddedKey, RevokeApplicationKey, key_id};
 pub use oidc::OidcChange;
@@ -135,8 +137,8 @@ impl Request for SetApplication {
         let mut record = self.updated_record(cx, &name)?;
         cx.audit.realm = record.realm.as_str().into();
         if is_new && record.kind == ApplicationKind::Oidc && before.oidc_issuer().is_none() {
-            let problem = "OpenID Connect needs a public URL with https; set selfservice.url first";
-            return Err(Refusal::Conflict(problem.to_owned()).into());
+            let problem = text!(error_openid_connect_needs_public);
+            return Err(Refusal::Conflict(problem).into());
         }
         // A client that stops being public gets its first key, like a new one.
         let was_public = stored.is_some_and(|stored| stored.record.connection.is_public());
@@ -193,22 +195,18 @@ impl SetApplication {
     fn updated_record(&self, cx: &mut Context<'_>, name: &ApplicationName) -> Result<ApplicationV1, Stop> {
         // The name is also a segment of the page's URL, where `..` would mean something else.
         if !is_valid_name(name.as_str(), NAME_MAX) || name.as_str().starts_with(['.', '-']) {
-            let problem = format!(
-                "must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.', and not start with '-' or '.'"
-            );
+            let problem = text!(error_must_1_name_max, name_max = NAME_MAX);
             return Err(Refusal::invalid("name", problem).into());
         }
         let stored = match (self.existing(&cx.view.configuration(), name).cloned(), self.is_new) {
             (Some(_), Some(true)) => {
-                return Err(conflict("name", format!("application {name} already exists")).into());
+                return Err(conflict("name", text!(error_application_name_already_exists, name)).into());
             }
             (None, Some(false)) => return Err(not_found(name.as_str()).into()),
             (found, _) => found,
         };
         if self.expected_version.is_some_and(|expected| expected != version(cx, name)) {
-            return Err(
-                Refusal::Conflict(format!("application {name} has changed since you loaded it")).into()
-            );
+            return Err(Refusal::Conflict(text!(error_application_name_changed_since, name)).into());
         }
         let mut record = self.apply_rules(cx, stored.as_ref().map(|stored| &*stored.record))?;
         self.oidc.apply(cx, &mut record)?;
@@ -224,7 +222,7 @@ pub(crate) fn find_application(
 }
 
 fn not_found(name: &str) -> Refusal {
-    Refusal::NotFound(format!("application {name} not found"))
+    Refusal::NotFound(text!(common_application_name_not_found, name))
 }
 
 /// Returns the named application, or all of them.
@@ -254,7 +252,7 @@ fn check_change(cx: &mut Context<'_>) -> Result<Configuration, Stop> {
     let after = consistency::pending_configuration(cx);
     if let Some(problem) = consistency::released_caller(&cx.view.configuration(), &after) {
         let advice = "disable the application instead, or narrow the other one first";
-        return Err(Refusal::Conflict(format!("{problem}; {advice}")).into());
+        return Err(Refusal::Conflict(format!("{problem}; {advice}").into()).into());
     }
     cx.audit.success = true;
     Ok(after)

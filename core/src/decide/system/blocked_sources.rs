@@ -4,6 +4,8 @@ use std::cmp::Reverse;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use crate::context::login_origin::Source;
 use crate::context::{Context, Request};
 use crate::decide::protection::spraying;
@@ -50,7 +52,7 @@ impl Request for UnblockSource {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let source = Source::parse(required(self.source.as_deref(), "source")?.trim())
-            .ok_or_else(|| Refusal::invalid("source", "must be an IP address or an IPv6 /64"))?;
+            .ok_or_else(|| Refusal::invalid("source", text!(error_must_ip_address_or)))?;
         cx.audit.action_detail = source.to_string().into();
         cx.audit.success = spraying::active_block(cx, source).is_some();
         if cx.audit.success {

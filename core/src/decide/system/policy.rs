@@ -18,6 +18,8 @@ mod write_access;
 
 use std::sync::Arc;
 
+use tessera_texts::{Text, text};
+
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::rights::require_all_rights;
@@ -151,23 +153,23 @@ impl PolicyWriter {
     ) -> Result<(), Stop> {
         validate_fields(name, &record)?;
         let record = names::resolve_names(cx, name, record, false)?;
-        let record =
-            normalize_policy(record).map_err(|error| Refusal::Invalid(format!("policy {name}: {error}")))?;
+        let record = normalize_policy(record)
+            .map_err(|error| Refusal::Invalid(text!(error_policy_name_error, name, error)))?;
         let name = PolicyName::from(name);
         let policy = Policy::compile(name.clone(), Arc::new(record));
         let was_system = self.get(&name).is_some_and(|existing| existing.scope == Some(Scope::System));
         if !enforce && (was_system || policy.scope == Some(Scope::System)) {
             self.check_lockout(&name, &policy, true)?;
         }
-        let invalid = |problem: String| Refusal::Invalid(format!("policy {name}: {problem}"));
+        let invalid = |problem: Text| Refusal::Invalid(text!(error_policy_name_problem, name, problem));
         if let Some(cause) = policy.first_error() {
-            return Err(invalid(cause.to_string()).into());
+            return Err(invalid(cause.to_string().into()).into());
         }
         if let Ok(items) = policy.parsed_actions()
             && has_new_actions(&self.configuration, &policy)
         {
             check_actions(&policy.fields.scope, items)
-                .map_err(|error| invalid(redacted_error(&error, &policy.record.action)))?;
+                .map_err(|error| invalid(redacted_error(&error, &policy.record.action).into()))?;
         }
         let stored = self.configuration.policies.iter().find(|stored| stored.name == name && !cx.is_rollback);
         let action =
@@ -208,10 +210,9 @@ impl PolicyWriter {
     fn check_lockout(&self, name: &PolicyName, policy: &Policy, remains: bool) -> Result<(), Refusal> {
         match lockout_risk(self.other_policies(name), policy, remains) {
             None => Ok(()),
-            Some(reason) => Err(Refusal::Conflict(format!(
-                "policy {name}: administrators might lock themselves out: {reason}; send enforce=true to apply the \
-                 change anyway"
-            ))),
+            Some(reason) => {
+                Err(Refusal::Conflict(text!(error_policy_name_administrators_might, name, reason)))
+            }
         }
     }
 }
@@ -242,19 +243,19 @@ fn is_valid_name(name: &str) -> bool {
 }
 
 fn validate_fields(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
-    let invalid = |problem: String| Err(Refusal::Invalid(problem));
+    let invalid = |problem: Text| Err(Refusal::Invalid(problem));
     if name.is_empty() {
-        return invalid("the policy name must not be empty".to_owned());
+        return invalid(text!(error_policy_name_must_not));
     }
     if record.action.trim().is_empty() {
-        return invalid("both a policy name and an action are required".to_owned());
+        return invalid(text!(error_both_policy_name_and));
     }
     if !is_valid_name(name) {
-        return invalid("the policy name may only contain letters, digits and '_'".to_owned());
+        return invalid(text!(error_policy_name_may_only));
     }
     for (field, text) in [("scope", &record.scope), ("realm", &record.realm)] {
         if text.trim().is_empty() {
-            return invalid(format!("policy {name} has no {field}"));
+            return invalid(text!(error_policy_name_no_field, name, field));
         }
     }
     let values = [
@@ -267,7 +268,7 @@ fn validate_fields(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
         &record.time,
     ];
     if values.iter().any(|text| text.len() > FIELD_BYTES_MAX) {
-        return invalid(format!("policy {name}: a field must not exceed {FIELD_BYTES_MAX} bytes"));
+        return invalid(text!(error_policy_name_field_must, name, field_bytes_max = FIELD_BYTES_MAX));
     }
     Ok(())
 }
@@ -280,7 +281,7 @@ pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
         Ok(sealed.to_text())
     });
     sealed.map_err(|error| match error {
-        ForwardError::Items(error) => Stop::from(Refusal::Invalid(error.to_string()).about("action")),
+        ForwardError::Items(error) => Stop::from(Refusal::Invalid((&error).into()).about("action")),
         ForwardError::Seal(error) => Stop::from(error),
     })
 }
@@ -315,9 +316,7 @@ impl Request for SetPolicy {
     fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
         let name = self.name.as_deref().ok_or(Refusal::MissingParameter("name"))?;
         if name.is_empty() {
-            return Err(Refusal::Invalid("the policy name must not be empty".to_owned())
-                .about("name")
-                .into());
+            return Err(Refusal::Invalid(text!(error_policy_name_must_not)).about("name").into());
         }
         for (text, name) in [(&self.action, "action"), (&self.scope, "scope"), (&self.realm, "realm")] {
             if text.is_none() {
@@ -341,7 +340,7 @@ impl Request for DelPolicy {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<String>, Stop> {
-        let missing = || Refusal::Invalid("the 'name' parameter is missing".to_owned()).about("name");
+        let missing = || Refusal::Invalid("the 'name' parameter is missing".into()).about("name");
         let names = self.name.as_deref().filter(|names| !names.trim().is_empty()).ok_or_else(missing)?;
         let names: Vec<&str> = names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
         if let Some(invalid) = names.iter().find(|name| !is_valid_name(name)) {
@@ -373,7 +372,7 @@ impl Request for ImportPolicy {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ImportedPolicies, Stop> {
         let file = self.file.as_deref().ok_or(Refusal::MissingParameter("file"))?;
         let policies =
-            import_export::import(file).map_err(|error| Refusal::Invalid(error.to_string()).about("file"))?;
+            import_export::import(file).map_err(|error| Refusal::Invalid((&error).into()).about("file"))?;
         let mut writer = PolicyWriter::new(cx);
         let mut imported = ImportedPolicies::default();
         let mut file = PolicyChanges::new();

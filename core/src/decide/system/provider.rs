@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_json::Value;
+use tessera_texts::{Text, text};
 
 pub use self::connection_test::{TestProvider, TestProviderDraft};
 pub(crate) use self::legacy::{LegacyProviderKey, is_legacy_provider};
@@ -106,7 +107,7 @@ impl ProviderParams {
         let name = self.name.as_deref().ok_or(Refusal::MissingParameter("name"))?;
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
         if name.is_empty() || name.len() > NAME_MAX || !name.bytes().all(is_allowed) {
-            return Err(Refusal::invalid("name", "only letters, digits, '_' and '-' are allowed"));
+            return Err(Refusal::invalid("name", text!(error_only_letters_digits_and)));
         }
         Ok(ProviderName::from(name))
     }
@@ -122,7 +123,7 @@ impl ProviderParams {
             let opened = cx.facts.keyring.open(Purpose::Provider, &seal_context, password)?;
             let sent = self.managed.as_ref().map(|sent| sent.expose().as_bytes()).unwrap_or_default();
             if !constant_time_eq(sent, &opened) {
-                let text = format!("provider {name} is managed; pass its password in 'managed'");
+                let text = text!(error_provider_name_managed_pass, name);
                 return Err(Refusal::Denied(text).about("managed").into());
             }
         }
@@ -194,16 +195,16 @@ impl SetProvider {
 
     fn parse_config(&self) -> Result<Value, Refusal> {
         let text = self.config.as_ref().map_or("{}", SecretText::expose);
-        let invalid = |problem: &str| Refusal::invalid("config", problem);
+        let invalid = |problem: Text| Refusal::invalid("config", problem);
         if text.len() > CONFIG_BYTES_MAX {
-            return Err(invalid("must not exceed 64 KiB"));
+            return Err(invalid(text!(error_must_not_exceed_64)));
         }
         let config: Value =
             serde_json::from_str(if text.trim().is_empty() { "{}" } else { text }).map_err(|error| {
-                invalid(&format!("invalid JSON (line {}, column {})", error.line(), error.column()))
+                invalid(text!(error_invalid_json_line_line, line = error.line(), column = error.column()))
             })?;
         if !config.is_object() {
-            return Err(invalid("must be a JSON object"));
+            return Err(invalid(text!(error_must_json_object)));
         }
         Ok(config)
     }
@@ -232,7 +233,7 @@ fn check_timeout(text: &str) -> Result<(), Refusal> {
     if (1..=2).contains(&parts.len()) && parts.iter().all(usable) {
         return Ok(());
     }
-    let problem = "expected a number of seconds, or connect and response timeouts such as '3,30'";
+    let problem = text!(error_expected_number_seconds_or);
     Err(Refusal::invalid("timeout", problem))
 }
 
@@ -246,7 +247,7 @@ fn audit_success(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {
 }
 
 fn not_found(channel: Channel, name: &ProviderName) -> Refusal {
-    Refusal::NotFound(format!("{} provider {name} does not exist", channel.name())).about("name")
+    Refusal::NotFound(text!(error_channel_provider_name_does, channel = channel.name(), name)).about("name")
 }
 
 impl Request for GetProvider {
@@ -304,15 +305,16 @@ impl Request for DelProvider {
         let policies = policies_using_provider(&configuration.policies, channel, name.as_str());
         if !policies.is_empty() {
             let names: Vec<&str> = policies.iter().map(|policy| policy.as_str()).collect();
-            return Ok(ProviderChangeOutcome::Rejected(Refusal::Conflict(format!(
-                "provider {name} is used by these policies: {}",
-                names.join(", ")
+            return Ok(ProviderChangeOutcome::Rejected(Refusal::Conflict(text!(
+                error_provider_name_used_by,
+                name,
+                names = names.join(", ")
             ))));
         }
         let all = configuration.providers_of(channel);
         if all.default_provider() == Some(&name) {
             if all.names.len() > 1 {
-                let text = format!("provider {name} is the default; set another default first");
+                let text = text!(error_provider_name_default_set, name);
                 return Ok(ProviderChangeOutcome::Rejected(Refusal::Conflict(text)));
             }
             cx.view.delete(Key::Setting(SettingKey::from(channel.default_provider_key())));

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
+use tessera_texts::{Text, text};
 
 use crate::algo::radius::nas_identifier::{NasKey, is_valid_nas_identifier};
 use crate::configuration::Configuration;
@@ -53,13 +54,13 @@ pub(super) fn is_valid_name(text: &str, max_len: usize) -> bool {
     (1..=max_len).contains(&text.len()) && text.bytes().all(is_plain)
 }
 
-pub(super) fn conflict(parameter: &str, problem: String) -> Refusal {
-    Refusal::unusable(ErrorKind::Conflict, parameter, problem)
+pub(super) fn conflict(parameter: &str, problem: Text) -> Refusal {
+    Refusal::unusable(ErrorKind::Conflict, parameter, problem.into())
 }
 
 pub(super) fn known_realm(configuration: &Configuration, realm: RealmName) -> Result<RealmName, Refusal> {
     if !configuration.realms.contains_key(&realm) {
-        return Err(Refusal::unusable(ErrorKind::NotFound, "realm", format!("unknown realm '{realm}'")));
+        return Err(Refusal::unusable(ErrorKind::NotFound, "realm", text!(error_unknown_realm_realm, realm)));
     }
     Ok(realm)
 }
@@ -99,10 +100,7 @@ impl Request for SetRadiusClient {
                 && other.networks.iter().any(|network| new.networks.contains(network))
         };
         if let Some(duplicate) = configuration.radius_clients.iter().find(is_duplicate) {
-            let problem = format!(
-                "already used by RADIUS client {}; clients at one address need different NAS-Identifiers",
-                duplicate.name
-            );
+            let problem = text!(error_already_used_by_radius, name = duplicate.name);
             return Err(Refusal::invalid("address", problem).into());
         }
         cx.audit.success = true;
@@ -127,17 +125,17 @@ impl SetRadiusClient {
         name: &RadiusClientName,
     ) -> Result<Option<&'c RadiusClientEntry>, Refusal> {
         if !is_valid_name(name.as_str(), NAME_MAX) {
-            let problem = format!("must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.'");
+            let problem = text!(error_must_1_name_max_letters, name_max = NAME_MAX);
             return Err(Refusal::invalid("name", problem));
         }
         match (find_radius_client(configuration, name.as_str()), self.is_new) {
-            (Ok(_), Some(true)) => Err(conflict("name", format!("RADIUS client {name} already exists"))),
+            (Ok(_), Some(true)) => Err(conflict("name", text!(error_radius_client_name_already, name))),
             (Ok(existing), _) => Ok(Some(existing)),
             (Err(unknown), Some(false)) => Err(unknown),
             (Err(_), _) if configuration.radius_clients.len() < CLIENTS_MAX => Ok(None),
-            (Err(_), _) => Err(Refusal::Conflict(format!(
-                "at most {CLIENTS_MAX} RADIUS clients are allowed; one client can cover a whole network"
-            ))),
+            (Err(_), _) => {
+                Err(Refusal::Conflict(text!(error_at_most_clients_max, clients_max = CLIENTS_MAX)))
+            }
         }
     }
 
@@ -148,10 +146,7 @@ impl SetRadiusClient {
             Some("") => None,
             Some(identifier) if is_valid_nas_identifier(identifier) => Some(identifier.into()),
             Some(_) => {
-                return Err(Refusal::invalid(
-                    "nas_identifier",
-                    "must be one line of at most 253 bytes, without '*'",
-                ));
+                return Err(Refusal::invalid("nas_identifier", text!(error_must_one_line_at_most_253)));
             }
         };
         let records_accounting = self.records_accounting.unwrap_or(stored.records_accounting);
@@ -175,17 +170,19 @@ impl SetRadiusClient {
             }
             (Some(given), None | Some(""), _) => given.clone(),
             (Some(_), Some(_), _) => {
-                return Err(Refusal::invalid("secret", "cannot be combined with a certificate").into());
+                return Err(Refusal::invalid("secret", text!(error_cannot_combined_with_certificate)).into());
             }
             (None, Some(host), _) if is_valid_name(host, HOST_NAME_MAX) => {
                 return Ok((RadiusCredential::Certificate(host.to_lowercase().into()), None));
             }
-            (None, Some(_), _) => return Err(Refusal::invalid("certificate", "must be a host name").into()),
+            (None, Some(_), _) => {
+                return Err(Refusal::invalid("certificate", text!(error_must_host_name)).into());
+            }
         };
         let bytes = secret.expose().as_bytes();
         if !SECRET_BYTES.contains(&bytes.len()) {
             let (min, max) = SECRET_BYTES.into_inner();
-            return Err(Refusal::invalid("secret", format!("must be {min} to {max} characters long")).into());
+            return Err(Refusal::invalid("secret", text!(error_must_min_max_characters, min, max)).into());
         }
         let sealed = cx.facts.keyring.seal(Purpose::RadiusClient, name.as_str(), bytes, cx.random.bytes())?;
         Ok((RadiusCredential::Secret(sealed), self.secret.is_none().then_some(secret)))
@@ -195,17 +192,14 @@ impl SetRadiusClient {
 pub(super) fn parse_networks(text: &str, max: usize) -> Result<Vec<Box<str>>, Refusal> {
     let words: Vec<&str> = text.split([',', ';']).flat_map(str::split_whitespace).collect();
     if !(1..=max).contains(&words.len()) {
-        let problem = format!("expected 1 to {max} addresses or networks");
+        let problem = text!(error_expected_1_max_addresses, max);
         return Err(Refusal::invalid("address", problem));
     }
     let read = |word: &str| {
         let single = word.parse::<IpAddr>().map(|address| IpNet::from(address.to_canonical()));
         match single.or_else(|_| word.parse::<IpNet>()) {
             Ok(network) => Ok(network.trunc().to_string().into()),
-            Err(_) => Err(Refusal::invalid(
-                "address",
-                format!("'{word}' is neither an IP address nor a network such as 192.0.2.0/24"),
-            )),
+            Err(_) => Err(Refusal::invalid("address", text!(error_word_neither_ip_address, word))),
         }
     };
     words.into_iter().map(read).collect()
@@ -268,9 +262,7 @@ impl Request for TestRadiusClient {
         let configured = client.options.nas_identifier.as_deref();
         let identifier = self.0.nas_identifier.as_deref().or(configured);
         if !client.accepts_nas(identifier.map(NasKey::new)) {
-            return Err(
-                Refusal::invalid("nas_identifier", "does not match the client's NAS-Identifier").into()
-            );
+            return Err(Refusal::invalid("nas_identifier", text!(error_does_not_match_clients)).into());
         }
         cx.simulated_client = client.networks.first().map(|network| network.addr().to_string());
         let application = configuration.application_of_radius_client(&self.0.radius_client);

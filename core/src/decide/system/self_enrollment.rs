@@ -1,6 +1,8 @@
 //! The portal's two switches: whether enrolled users manage their tokens there, and whether others may enroll their
 //! first. They work by writing ordinary policies.
 
+use tessera_texts::text;
+
 use super::policy::{DelPolicy, SetPolicy};
 use crate::algo::webauthn::origin;
 use crate::configuration::Configuration;
@@ -126,13 +128,11 @@ impl Request for SetSelfEnrollment {
         let new_url = self.url.as_deref().map(str::trim).filter(|url| !url.is_empty());
         if let Some(url) = new_url {
             if !is_public_url(url) {
-                let problem = format!(
-                    "the public URL must look like https://otp.example.com and have at most {URL_BYTES_MAX} characters"
-                );
+                let problem = text!(error_public_url_must_look, url_bytes_max = URL_BYTES_MAX);
                 return Err(Refusal::Invalid(problem).about("url").into());
             }
             if has_path(url) && configuration.settings.selfservice_base_url() != base_url(url) {
-                return Err(Refusal::Invalid(PATH_PROBLEM.to_owned()).about("url").into());
+                return Err(Refusal::Invalid(PATH_PROBLEM.into()).about("url").into());
             }
             set_plaintext_setting(cx, "selfservice.url", url);
             cx.note(&format!("selfservice.url={url}"));
@@ -163,10 +163,7 @@ fn check_policy_names(policies: &PolicySet) -> Result<(), Refusal> {
     };
     match policies.iter().find(|policy| is_unrelated(policy)) {
         None => Ok(()),
-        Some(policy) => Err(Refusal::Conflict(format!(
-            "the policy {} has other actions, which would be lost; move them to a policy with a different name",
-            policy.name
-        ))),
+        Some(policy) => Err(Refusal::Conflict(text!(error_policy_name_other_actions, name = policy.name))),
     }
 }
 

@@ -5,6 +5,8 @@ mod flat_table;
 mod public_url;
 mod warnings;
 
+use tessera_texts::text;
+
 use crate::decide::stored::settings::{mark_modified, remove_setting};
 use crate::settings::masking::{mask, unmask};
 use crate::settings::{
@@ -195,7 +197,7 @@ impl Entry<'_> {
                 }
             }
             if self.is_secret() && needs_plaintext(self.key) {
-                return Err(Refusal::invalid(self.key, "this setting cannot be stored encrypted").into());
+                return Err(Refusal::invalid(self.key, text!(error_setting_cannot_stored_encrypted)).into());
             }
         }
         let (value, kind) = if self.is_secret() {
@@ -215,13 +217,13 @@ fn writable_key(key: &str) -> Result<&str, Refusal> {
     let reserved_prefix =
         RESERVED_PREFIXES.iter().find(|(prefixes, _)| prefixes.iter().any(|text| stored.starts_with(text)));
     let problem = if stored.is_empty() {
-        "the key must not be empty"
+        text!(error_key_must_not_empty)
     } else if stored.len() > KEY_LEN_MAX {
-        "the key must not exceed 255 characters"
+        text!(error_key_must_not_exceed)
     } else if let Some((_, hint)) = reserved_prefix {
-        hint
+        (*hint).into()
     } else if is_retired(stored) {
-        "this setting no longer exists"
+        text!(error_setting_no_longer_exists)
     } else {
         return Ok(stored);
     };

@@ -5,6 +5,8 @@ mod save;
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 pub use self::save::{DEFAULT_BATCH_SIZE, SetSink};
 use crate::audit::event::destination::Destination;
 use crate::context::{Context, Request};
@@ -87,5 +89,5 @@ fn access(cx: &mut Context<'_>, name: &SinkName) -> Result<Arc<SinkV1>, Stop> {
 }
 
 fn not_found(name: &SinkName) -> Refusal {
-    Refusal::NotFound(format!("event sink {name} not found")).about("name")
+    Refusal::NotFound(text!(error_event_sink_name_not, name)).about("name")
 }

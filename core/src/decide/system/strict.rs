@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::policy::check_policies;
 use super::settings::check_written_names;
 use crate::configuration::Configuration;
@@ -66,11 +68,7 @@ pub(crate) fn check_swaps(before: &Configuration, after: &Configuration) -> Resu
                 })
         };
         if let Some(policy) = after.policies.iter().find(depends) {
-            return Err(Refusal::Conflict(format!(
-                "policy {} depends on the resolvers of realm {realm}; if its users move, run `tessera resolver replace`, \
-                 and otherwise use `--enforce` on the command line",
-                policy.name
-            )));
+            return Err(Refusal::Conflict(text!(error_policy_name_depends_on, name = policy.name, realm)));
         }
     }
     Ok(())
@@ -85,10 +83,11 @@ pub(crate) fn check_aliases(before: &Configuration, after: &Configuration) -> Re
         // A new policy is checked by itself, and may name an alias as the target of `setrealm`.
         let mut stored = after.policies.iter().filter(|policy| before.policies.get(&policy.name).is_some());
         if let Some(policy) = stored.find(|policy| names_realm(policy, alias.as_str())) {
-            return Err(Refusal::Conflict(format!(
-                "policy {} names the realm {alias}, and would not apply to logins with that name if it were an alias of \
-                 {realm}; change or delete the policy first",
-                policy.name
+            return Err(Refusal::Conflict(text!(
+                error_policy_name_names_realm,
+                name = policy.name,
+                alias,
+                realm
             ))
             .about("add"));
         }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
+use tessera_texts::text;
 
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
@@ -67,11 +68,7 @@ impl<R: Request> Request for Submission<R> {
             return Ok(repeated);
         }
         if self.revision.is_some_and(|opened| last_change > opened) {
-            return Err(Refusal::Conflict(
-                "changed since the form was loaded; check the current values, and save again".to_owned(),
-            )
-            .about(REVISION)
-            .into());
+            return Err(Refusal::Conflict(text!(error_changed_since_form_loaded)).about(REVISION).into());
         }
         let reply = self.request.decide(cx)?;
         let secret = (self.generated_secret)(&reply);

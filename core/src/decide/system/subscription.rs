@@ -4,6 +4,7 @@
 //! configured the vendor's public key, as none is built in.
 
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
+use tessera_texts::text;
 
 use crate::configuration::subscription_file::{License, Volume, count_usage};
 use crate::context::{Context, Request};
@@ -112,11 +113,10 @@ impl Request for SetSupport {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let text = self.license.as_deref().filter(|text| !text.trim().is_empty());
-        let text = text.ok_or_else(|| {
-            Refusal::Invalid("the subscription file is missing".to_owned()).about("license")
-        })?;
+        let text =
+            text.ok_or_else(|| Refusal::Invalid(text!(error_subscription_file_missing)).about("license"))?;
         let refuse = |problem: &str| {
-            Refusal::Invalid(format!("the subscription file cannot be used: {problem}")).about("license")
+            Refusal::Invalid(text!(error_subscription_file_cannot_used, problem)).about("license")
         };
         let license = License::parse(text).map_err(|error| refuse(&error.to_string()))?;
         let day = installation_date(cx, &license)?;

@@ -111,7 +111,7 @@ mod tests {
             );
             assert_eq!(
                 state.run(&CopyUser(pair(from, to))),
-                Err(Refusal::NotAllowed(refusal)),
+                Err(Refusal::NotAllowed(refusal.into())),
                 "{from} to {to}"
             );
         }

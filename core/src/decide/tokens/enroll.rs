@@ -217,8 +217,8 @@ impl Init {
         }
         let given = self.scope.as_deref().filter(|scope| !scope.is_empty());
         if let Some(scope) = given.or_else(|| self.rollout.then_some(ROLLOUT_SCOPE)) {
-            let paths =
-                scope_paths(scope).map_err(|error| Refusal::Invalid(error.to_string()).about("scope"))?;
+            let paths = scope_paths(scope)
+                .map_err(|error| Refusal::Invalid(error.to_string().into()).about("scope"))?;
             token.info.insert("scope".into(), InfoValue::Json(scope.into()));
             let is_rollout = paths.iter().any(|path| matches!(path.as_str(), "userservice" | "validate"));
             if is_rollout && self.description.is_none() {

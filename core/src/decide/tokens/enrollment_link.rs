@@ -1,5 +1,7 @@
 //! One-time links that let users set up a token prepared for them.
 
+use tessera_texts::text;
+
 use super::link_issuer;
 use super::pending;
 use crate::configuration::Configuration;
@@ -99,9 +101,8 @@ pub(crate) fn prepare_token(cx: &mut Context<'_>, token: &Init, user: &KnownUser
 
 /// Returns the base URL for links. It comes from a setting, because the request's host is untrusted.
 pub(crate) fn link_base_url(configuration: &Configuration) -> Result<&str, Refusal> {
-    let text =
-        "to use links, set selfservice.url to this cluster's public URL, such as https://otp.example.com";
-    configuration.settings.selfservice_base_url().ok_or_else(|| Refusal::Conflict(text.to_owned()))
+    let text = text!(error_use_links_set_selfservice);
+    configuration.settings.selfservice_base_url().ok_or_else(|| Refusal::Conflict(text))
 }
 
 pub(crate) fn link_url(configuration: &Configuration, secret: &SecretText) -> Result<SecretText, Refusal> {
@@ -123,7 +124,7 @@ pub(crate) fn create_link(
     let base_url =
         link_base_url(&configuration).or_else(|unset| user.is_administrator().then_some("").ok_or(unset))?;
     if block::find(cx, user)?.is_some() {
-        return Err(Refusal::Conflict(format!("user {} is blocked; unblock them first", user.login)).into());
+        return Err(Refusal::Conflict(text!(error_user_login_blocked_unblock, login = user.login)).into());
     }
     let session = SessionV1 {
         enrolling_token: Some(serial.clone()),

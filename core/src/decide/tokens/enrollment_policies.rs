@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use tessera_texts::text;
+
 use crate::algo::otpauth::Placeholders;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
@@ -135,12 +137,12 @@ pub(crate) fn check_owner_token_limits(
 ) -> Result<(), Stop> {
     let login = policy_scope.user.as_ref().map_or("", |user| &user.login);
     if exceeds_limit(cx, policy_scope, MAXTOKEN.name, total)? {
-        return Err(Refusal::TooManyTokens(format!("user {login} has reached the token limit")).into());
+        return Err(Refusal::TooManyTokens(text!(error_user_login_reached_token, login)).into());
     }
     for (token_type, count) in counts_by_type {
         let name = token_type.name();
         if exceeds_limit(cx, policy_scope, &max_token_action_for_type(name), count)? {
-            let text = format!("user {login} has reached the limit for {name} tokens");
+            let text = text!(error_user_login_reached_limit, login, name);
             return Err(Refusal::TooManyTokensOfType(text).into());
         }
     }
@@ -176,7 +178,7 @@ pub(crate) fn check_realm_limits(
         if i64::try_from(count).unwrap_or(i64::MAX) > max {
             let refusal = realm_full_error(realm, max);
             return Err(
-                if cx.session.is_some() { Refusal::RealmFull(refusal.to_string()) } else { refusal }.into()
+                if cx.session.is_some() { Refusal::RealmFull((&refusal).into()) } else { refusal }.into()
             );
         }
     }
@@ -184,7 +186,7 @@ pub(crate) fn check_realm_limits(
 }
 
 pub(crate) fn realm_full_error(realm: &RealmName, max: i64) -> Refusal {
-    Refusal::NotAllowed(format!("realm {realm} has reached its limit of {max} active tokens"))
+    Refusal::NotAllowed(text!(error_realm_realm_reached_limit, realm, max))
 }
 
 /// Counts the active tokens in a realm that are not in `excluded`.

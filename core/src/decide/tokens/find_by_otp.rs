@@ -2,6 +2,8 @@
 //!
 //! `admin/getSerialByOtp` and `admin/totp_lookup` are read-only, so the OTP stays valid for a login.
 
+use tessera_texts::text;
+
 use super::show::OWNER_UNAVAILABLE;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -199,7 +201,7 @@ impl Request for TotpLookup {
                 }))
             }
             Err(TokenError::Seal(error)) => Err(error.into()),
-            Err(cause) => Err(Refusal::Conflict(format!("token {serial}: {cause}")).into()),
+            Err(cause) => Err(Refusal::Conflict(text!(error_token_serial_cause, serial, cause)).into()),
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Keeps a forward token from following its target's serial to someone else's device.
 
+use tessera_texts::text;
+
 use crate::context::view::TokenChange;
 use crate::context::{Context, TokenIntent};
 use crate::decide::rights::device_routes::ForwardTokens;
@@ -20,10 +22,7 @@ pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Refusal> {
                 .iter()
                 .find(|(_, own)| token.owner.is_none() || own.owner != token.owner)
         {
-            return Err(Refusal::Conflict(format!(
-                "the forward token {forward} would accept the OTPs of {serial} for another user; remove it, and enroll it \
-                 again afterwards if that is meant"
-            )));
+            return Err(Refusal::Conflict(text!(error_forward_token_forward_would, forward, serial)));
         }
     }
     Ok(())

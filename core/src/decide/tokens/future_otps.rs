@@ -5,6 +5,8 @@
 //!
 //! LinOTP's `curTime` parameter is not supported, because callers could vary it to read any number of OTPs.
 
+use tessera_texts::text;
+
 use crate::decide::rights::token_effects::require_wherever_accepted;
 use crate::token::{Attempt, TokenError, UpcomingOtps};
 use std::sync::Arc;
@@ -111,7 +113,7 @@ impl Request for GetOtps {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let requested = self.count.filter(|count| *count > 0);
         let requested =
-            requested.ok_or_else(|| Refusal::Invalid("No count specified".to_owned()).about("count"))?;
+            requested.ok_or_else(|| Refusal::Invalid("No count specified".into()).about("count"))?;
         let token = permitted_token(cx, &admin::GETOTP, &serial)?;
         let allowed = u32::try_from(otp_limit(cx, &token)?.max(0)).unwrap_or(u32::MAX);
         let values = future_otps(cx, &serial, &token, requested.min(allowed))?;
@@ -126,14 +128,16 @@ fn require_getotp_enabled(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if cx.view.configuration().settings.allows_otp_retrieval() {
         return Ok(());
     }
-    Err(Refusal::Denied("getotp is not activated: set linotpGetotp.active to true".to_owned()))
+    Err(Refusal::Denied("getotp is not activated: set linotpGetotp.active to true".into()))
 }
 
 /// Returns how many OTPs the caller may read: the lowest limit among the token's realms, or -1 if none sets one.
 fn otp_limit(cx: &mut Context<'_>, token: &TokenV1) -> Result<i64, Stop> {
     let Some(action) = token.token_type.rules().profile().otp_listing_limit else {
         let name = token.token_type.stored_name();
-        return Err(Refusal::NotAllowed(format!("reading OTPs is not supported for {name} tokens")).into());
+        return Err(
+            Refusal::NotAllowed(format!("reading OTPs is not supported for {name} tokens").into()).into()
+        );
     };
     let facts = cx.facts;
     let caller = facts.caller.administrator.as_ref().map(PolicyTarget::administrator).unwrap_or_default();
@@ -158,6 +162,6 @@ fn future_otps(
     match token.token_type.rules().upcoming_otps(&attempt, count.min(OTPS_MAX)) {
         Ok(values) => Ok(values),
         Err(TokenError::Seal(error)) => Err(error.into()),
-        Err(cause) => Err(Refusal::Conflict(format!("token {serial}: {cause}")).into()),
+        Err(cause) => Err(Refusal::Conflict(text!(error_token_serial_cause, serial, cause)).into()),
     }
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use tessera_texts::text;
+
 use super::show::NO_USER_INFO;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
@@ -22,7 +24,7 @@ impl Request for TokenOwner {
     fn decide(&self, cx: &mut Context<'_>) -> Result<BTreeMap<String, String>, Stop> {
         let serial = self.serial.as_deref().filter(|serial| !serial.is_empty());
         let serial = Serial::from(
-            serial.ok_or_else(|| Refusal::Invalid("the serial is missing".to_owned()).about("serial"))?,
+            serial.ok_or_else(|| Refusal::Invalid(text!(error_serial_missing)).about("serial"))?,
         );
         let token = permitted_token(cx, &admin::TOKEN_OWNER, &serial)?;
         let attributes = match &token.owner {
@@ -36,7 +38,7 @@ impl Request for TokenOwner {
                     ("username".to_owned(), NO_USER_INFO.to_owned()),
                 ]),
                 UserLookup::Unavailable(_) => {
-                    let problem = format!("token {serial} belongs to a user whose resolver is unavailable");
+                    let problem = text!(error_token_serial_belongs_user, serial);
                     return Err(Refusal::Unavailable(problem).into());
                 }
             },
@@ -70,7 +72,7 @@ mod tests {
         assert_eq!(owner_name(&mut state, "X"), Err(Refusal::UnknownSerial("X".to_owned())));
         assert_eq!(
             owner_name(&mut state, ""),
-            Err(Refusal::Invalid("the serial is missing".to_owned()).about("serial"))
+            Err(Refusal::Invalid("the serial is missing".into()).about("serial"))
         );
     }
 

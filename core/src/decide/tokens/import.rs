@@ -44,6 +44,7 @@ use known_seeds::KnownSeeds;
 pub use limits::AddedTokens;
 use limits::{IncomingToken, Limits};
 use owners::{ResolvedOwners, Rights};
+use tessera_texts::text;
 
 /// The range of plausible time steps, in seconds. A smaller number is probably an OTP length in the wrong column.
 const TIME_STEPS: std::ops::RangeInclusive<u64> = 10..=86_400;
@@ -212,7 +213,7 @@ impl ImportBatch {
 
     /// Returns the target realm. For a restricted administrator, it defaults to the first realm they may import into.
     fn target(&self, cx: &mut Context<'_>, granted: &GrantedRealms) -> Result<Option<RealmName>, Refusal> {
-        let refuse = |problem| Refusal::Invalid(format!("target realm could not be assigned: {problem}"));
+        let refuse = |problem: String| Refusal::Invalid(text!(error_target_realm_could_not, problem));
         let configuration = cx.view.configuration();
         let mut realms = configuration.realms.keys();
         match &self.realm {
@@ -360,8 +361,7 @@ fn check_standard_parameters(draft: &TokenDraft) -> Result<(), Refusal> {
     let token_type = draft.token.token_type;
     let (TokenType::Hmac | TokenType::Totp, Some(seed)) = (token_type, &draft.seed) else { return Ok(()) };
     let uri = token_type.rules().otpauth_uri(&draft.token, seed, UriNames { issuer: "", account: "" }, 0);
-    uri.map(drop)
-        .map_err(|refusal| Refusal::Invalid(format!("{refusal}; import with --nonstandard if this is right")))
+    uri.map(drop).map_err(|refusal| Refusal::Invalid(text!(error_refusal_import_with_nonstandard, refusal)))
 }
 
 /// Rejects a seed, OTP length or time step that no device can have.
@@ -374,13 +374,13 @@ pub(crate) fn check_parameters(init: &Init, draft: &TokenDraft) -> Result<(), Re
     if token_type != TokenType::Ocra2 && !DIGITS.contains(&draft.token.digits) {
         return Err(Refusal::invalid(
             "otplen",
-            format!("an OTP must have {} to {} digits", DIGITS.start(), DIGITS.end()),
+            text!(error_otp_must_start_end, start = DIGITS.start(), end = DIGITS.end()),
         ));
     }
     if token_type == TokenType::Totp && init.time_step.is_some_and(|seconds| !TIME_STEPS.contains(&seconds)) {
         return Err(Refusal::invalid(
             "timeStep",
-            format!("a time step must be {} to {} seconds", TIME_STEPS.start(), TIME_STEPS.end()),
+            text!(error_time_step_must_start, start = TIME_STEPS.start(), end = TIME_STEPS.end()),
         ));
     }
     key_bytes(seed.expose().as_bytes()).map(drop).map_err(Refusal::InvalidSeed)

@@ -1,5 +1,7 @@
 //! Removing, enabling, disabling, assigning and resetting tokens.
 
+use tessera_texts::text;
+
 use crate::decide::directory::known_logins::{last_known_login, record_token_login};
 use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
@@ -305,8 +307,7 @@ impl Request for AssignUnowned {
                 Some(login) => login,
                 None => resolve_owner(cx, &token)?.map_or("another user".to_owned(), |owner| owner.login),
             };
-            let problem =
-                format!("token {serial} belongs to {login}; to take it away, reassign it on its page");
+            let problem = text!(error_token_serial_belongs_login, serial, login);
             return Err(Refusal::Conflict(problem).into());
         }
         self.0.decide(cx)

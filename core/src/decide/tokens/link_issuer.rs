@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::pending::{INVITED_BY_PREFIX, is_first_factor_only, open_invitation_with_expiry};
 use crate::context::Context;
 use crate::context::view::View;
@@ -163,7 +165,7 @@ pub(crate) fn may_issue(
     let mut as_issuer = Context::new(view, Facts { caller: &caller, now: at, ..cx.facts });
     match as_issuer.as_login_from("", checks) {
         Err(Stop::Refuse(_)) if as_issuer.resolver_unavailable => {
-            Err(Refusal::Unavailable("failed to check who sent the link".to_owned()).into())
+            Err(Refusal::Unavailable(text!(error_failed_check_who_sent)).into())
         }
         Err(Stop::Refuse(refusal)) if !matches!(refusal, Refusal::Unavailable(_)) => Ok(false),
         result => result.map(|()| true),

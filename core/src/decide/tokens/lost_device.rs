@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use super::revocation::revoke_inactive;
 use super::undo_journal;
 use crate::context::view::TokenChange;
@@ -50,7 +52,7 @@ pub(super) fn revoke_all(cx: &mut Context<'_>, lost: &Serial, also: &[Serial]) -
             *owner == other || (owner.user_id == other.user_id && other.user_id.class().is_unique)
         });
         if serial != lost && !is_same_person {
-            return Err(Refusal::Conflict(format!("tokens {lost} and {serial} have different owners")).into());
+            return Err(Refusal::Conflict(text!(error_tokens_lost_and_serial, lost, serial)).into());
         }
         revoke(cx, serial)?;
     }

@@ -2,6 +2,8 @@
 
 mod submission;
 
+use tessera_texts::text;
+
 use self::submission::RECEIPT_KEY;
 pub use self::submission::Submission;
 use crate::decide::foreign_pin;
@@ -105,9 +107,8 @@ impl Request for LostToken {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Replacement, Stop> {
         let requested = self.serial.as_deref().filter(|serial| !serial.is_empty());
-        let lost_serial = Serial::from(
-            requested.ok_or(Refusal::Invalid("the serial is missing".to_owned()).about("serial"))?,
-        );
+        let lost_serial =
+            Serial::from(requested.ok_or(Refusal::Invalid(text!(error_serial_missing)).about("serial"))?);
         require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&lost_serial))?;
         let lost =
             cx.view.token(&lost_serial).ok_or_else(|| Refusal::UnknownSerial(lost_serial.to_string()))?;
@@ -141,7 +142,7 @@ impl Request for LostToken {
         }
         self.require_delivery(cx, token_type, &lost)?;
         let end = expiry_time(validity, cx.facts.now)
-            .ok_or_else(|| Refusal::Conflict("lostTokenValid is too large".to_owned()))?;
+            .ok_or_else(|| Refusal::Conflict("lostTokenValid is too large".into()))?;
         let end = self
             .valid_hours
             .map_or(end, |hours| end.min(cx.facts.now.plus_seconds(u64::from(hours.get()) * HOUR)));
@@ -174,8 +175,7 @@ fn end_of_repeated(cx: &mut Context<'_>, serial: &Serial, issued: &TokenV1) -> R
     let works =
         issued.active && find_exceeded_limit(issued, &cx.view.usage(serial), cx.facts.now) == Ok(None);
     let end = token_info::read_date(&issued.info, "validity_period_end").ok().flatten().filter(|_| works);
-    let problem =
-        format!("this form has issued token {serial}, which no longer works; confirm again to renew it");
+    let problem = text!(error_form_issued_token_serial, serial);
     let end = end.ok_or(Refusal::Conflict(problem))?;
     cx.note(&format!("replacement {serial} shown again"));
     cx.audit.success = true;
@@ -196,9 +196,7 @@ impl LostToken {
             providers(cx, channel, &recipient)?;
         } else if self.requires_message {
             let missing = if self.kind.as_deref() == Some("sms") { "mobile number" } else { "email address" };
-            return Err(
-                Refusal::Conflict(format!("the user has no {missing}; choose another replacement")).into()
-            );
+            return Err(Refusal::Conflict(text!(error_user_no_missing_choose, missing)).into());
         }
         Ok(())
     }
@@ -257,7 +255,7 @@ fn method_names(cx: &mut Context<'_>, serials: &[Serial]) -> String {
 
 /// Looks up the lost token's owner. Fails if there is none, since the replacement would be unusable.
 fn owner_of(cx: &mut Context<'_>, lost_token: &TokenV1, serial: &Serial) -> Result<Arc<UserEntry>, Stop> {
-    let refuse = |problem: &str| Stop::from(Refusal::Conflict(format!("token {serial} {problem}")));
+    let refuse = |problem: &str| Stop::from(Refusal::Conflict(format!("token {serial} {problem}").into()));
     let owner = lost_token
         .owner
         .as_ref()
@@ -265,10 +263,9 @@ fn owner_of(cx: &mut Context<'_>, lost_token: &TokenV1, serial: &Serial) -> Resu
     match user_by_id(cx, owner)? {
         UserLookup::Entry(entry) if !entry.login.is_empty() => Ok(entry),
         UserLookup::Entry(_) | UserLookup::Absent => Err(refuse("belongs to a user who does not exist")),
-        UserLookup::Unavailable(_) => Err(Refusal::Unavailable(format!(
-            "token {serial} belongs to a user whose resolver is unavailable"
-        ))
-        .into()),
+        UserLookup::Unavailable(_) => {
+            Err(Refusal::Unavailable(text!(error_token_serial_belongs_user, serial)).into())
+        }
     }
 }
 

@@ -1,5 +1,7 @@
 //! Replaces a lost token with an enrollment link.
 
+use tessera_texts::text;
+
 use super::enrollment_link::{Invitation, Invite};
 use super::lost_device;
 use super::losttoken::copy_pin;
@@ -37,12 +39,12 @@ impl Request for ReplaceByLink {
         require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(serial))?;
         let lost = cx.existing_token(serial)?;
         let owner = resolve_owner_or_fail(cx, &lost)?
-            .ok_or_else(|| Refusal::Unavailable(format!("failed to look up the owner of token {serial}")))?;
+            .ok_or_else(|| Refusal::Unavailable(text!(error_failed_look_up_owner, serial)))?;
         let reach = Reach::of(&lost);
         // The replacement takes the lost token's place and PIN.
         reach.require(admin::LOST_TOKEN.name, &granted_realms(cx, &[admin::LOST_TOKEN.name])?, serial)?;
         if !reach.contains(&owner.realm) {
-            let problem = format!("token {serial} is in none of its owner's realms; set its realms first");
+            let problem = text!(error_token_serial_in_none, serial);
             return Err(Refusal::Conflict(problem).into());
         }
         let mut serials = lost_device::revoke_all(cx, serial, &self.also)?;

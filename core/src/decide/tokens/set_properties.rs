@@ -150,7 +150,7 @@ fn invalid_value(name: &str, problem: &str) -> Refusal {
             other => other,
         })
         .collect();
-    Refusal::Invalid(format!("[set] {text}")).about(name)
+    Refusal::Invalid(format!("[set] {text}").into()).about(name)
 }
 
 fn parse_int(name: &str, value: &str, max: u32) -> Result<u32, Refusal> {
@@ -424,7 +424,7 @@ mod tests {
         else {
             panic!("45 seconds were accepted");
         };
-        assert!(message.starts_with("[set] setting timeStep failed: "), "{message}");
+        assert!(message.to_string().starts_with("[set] setting timeStep failed: "), "{message}");
         // Everything is rolled back.
         assert_eq!(state.token("T1").pin, Pin::Unset);
     }
@@ -456,12 +456,12 @@ mod tests {
             let Err(Refusal::Detailed { message, .. }) = TokenProperty::parse(name, value) else {
                 panic!("{name}={value}")
             };
-            assert!(message.starts_with("[set] setting "), "{message}");
+            assert!(message.to_string().starts_with("[set] setting "), "{message}");
         }
         let Err(Refusal::Detailed { message, .. }) = TokenProperty::parse("otplen", "<\"&'>") else {
             panic!("accepted")
         };
-        assert!(message.contains(":[|+:]:"), "{message}");
+        assert!(message.to_string().contains(":[|+:]:"), "{message}");
         assert_eq!(TokenProperty::parse("serial", "H1"), Ok(None));
     }
 
@@ -483,7 +483,7 @@ mod tests {
             for pattern in ["*", "L*"] {
                 // The error must not reveal which tokens exist.
                 let refusal = format!("you do not have the '{right}' permission for token {pattern}");
-                assert_eq!(state.run(&request(pattern)), Err(Refusal::NotAllowed(refusal)), "{name}");
+                assert_eq!(state.run(&request(pattern)), Err(Refusal::NotAllowed(refusal.into())), "{name}");
             }
             add_policy(&mut state, "p", "admin", right, "lab");
             // The time step may be invalid for this token, so check only that access is not denied.

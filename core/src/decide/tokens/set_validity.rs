@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use tessera_texts::text;
+
 use crate::context::{Context, Request};
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
@@ -58,7 +60,10 @@ impl Limit {
             return Ok(Some(Self { key, value: None }));
         }
         let invalid = |problem: &str| {
-            Refusal::invalid(name, format!("'{value}' is neither {problem} nor '{UNLIMITED}'"))
+            Refusal::invalid(
+                name,
+                text!(error_value_neither_problem_nor, value, problem, unlimited = UNLIMITED),
+            )
         };
         let value = if key.starts_with("validity") {
             let instant = value.parse().map(UnixMillis::from_seconds).ok();

@@ -38,6 +38,7 @@ use filter::{OwnerFilter, RealmFilter, TextFilter};
 use leaver_filter::LeaverFilter;
 use owner_names::{OwnerName, OwnerNames};
 use sorting::SortBy;
+use tessera_texts::text;
 
 /// Lists tokens. The fields are raw request parameters, and empty strings are treated as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -226,7 +227,7 @@ impl ShowTokens {
         granted: &GrantedRealms,
     ) -> Result<RealmFilter, Refusal> {
         if granted.is_empty() {
-            return Err(Refusal::NotAllowed("you have no permissions in the admin scope".to_owned()));
+            return Err(Refusal::NotAllowed(text!(error_no_permissions_in_admin)));
         }
         let existing_realm = realm.and_then(|name| configuration.find_realm(name));
         let realms = RealmFilter::parse(existing_realm.as_ref().map(RealmName::as_str).or(realm));
@@ -238,7 +239,7 @@ impl ShowTokens {
         }
         match matching.any(|realm| granted.has_realm(realm)) {
             true => Ok(realms),
-            false if self.strict => Err(Refusal::NotAllowed("you cannot access this realm".to_owned())),
+            false if self.strict => Err(Refusal::NotAllowed(text!(error_cannot_access_realm))),
             false => Ok(RealmFilter::unfiltered()),
         }
     }

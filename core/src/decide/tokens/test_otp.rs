@@ -1,5 +1,7 @@
 //! Tests an OTP without logging in, so that the helpdesk can find out why a user is being rejected.
 
+use tessera_texts::text;
+
 use crate::context::{Context, Request};
 use crate::decide::rights::permitted_token;
 use crate::decision::{Refusal, Stop};
@@ -43,11 +45,7 @@ impl Request for TestOtp {
         let serial = &self.serial;
         let token = permitted_token(cx, &admin::GET_SERIAL, serial)?;
         if !token.token_type.rules().profile().supports_otp_lookup {
-            return Err(Refusal::Invalid(format!(
-                "token {serial} does not generate codes that can be tested"
-            ))
-            .about("serial")
-            .into());
+            return Err(Refusal::Invalid(text!(error_token_serial_does_not, serial)).about("serial").into());
         }
         // Ignore any auto-resync in progress. Otherwise the OTP that completes it would be reported as valid.
         let usage = UsageV1 { auto_resync: None, ..cx.view.usage(serial).as_ref().clone() };
@@ -92,7 +90,9 @@ impl TestOtp {
             Ok(Verification::Accepted(proof)) => Ok(Some(proof.counter)),
             Ok(_) => Ok(None),
             Err(TokenError::Seal(error)) => Err(error.into()),
-            Err(cause) => Err(Refusal::Conflict(format!("token {}: {cause}", self.serial)).into()),
+            Err(cause) => {
+                Err(Refusal::Conflict(text!(error_token_serial_cause, serial = self.serial, cause)).into())
+            }
         }
     }
 }

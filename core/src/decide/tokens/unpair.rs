@@ -22,7 +22,7 @@ impl Request for Unpair {
         require_permission_for_selection(cx, &admin::UNPAIR, &self.selection, &selected)?;
         let [serial] = selected.serials.as_slice() else {
             let text = format!("expected exactly one token, but {} matched", selected.serials.len());
-            return Err(Refusal::Invalid(text).into());
+            return Err(Refusal::Invalid(text.into()).into());
         };
         let token = cx.view.token(serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
         let rules = token.token_type.rules();

@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::enrollment_policies::check_enable_limits;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
@@ -67,7 +69,7 @@ impl Request for VerifyEnrollment {
         require_unprotected_tokens(cx, std::slice::from_ref(&serial))?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         if !is_unverified(&token.info) {
-            return Err(Refusal::Conflict(format!("token {serial} is not awaiting verification")).into());
+            return Err(Refusal::Conflict(text!(error_token_serial_not_awaiting, serial)).into());
         }
         let configuration = cx.view.configuration();
         let (rules, mut usage) = (token.token_type.rules(), cx.view.usage(&serial));
@@ -80,7 +82,9 @@ impl Request for VerifyEnrollment {
                 cx.audit.action_detail = FailureReason::WrongOtp.sentence().into();
                 return Ok(false);
             }
-            Err(error) => return Err(Refusal::Conflict(format!("token {serial}: {error}")).into()),
+            Err(error) => {
+                return Err(Refusal::Conflict(text!(error_token_serial_error, serial, error)).into());
+            }
         };
         check_enable_limits(cx, std::slice::from_ref(&serial))?;
         rules.advance(Arc::make_mut(&mut usage), proof);

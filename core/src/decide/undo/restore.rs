@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::eligibility::Eligibility;
 use super::filter::UndoFilter;
 use super::outcome::{SkipReason, TokenOutcome};
@@ -60,9 +62,7 @@ impl Request for RestoreTokens {
     fn decide(&self, cx: &mut Context<'_>) -> Result<RestoredBatch, Stop> {
         let permissions = Permissions::load(cx)?;
         if !permissions.may_undo_anything() {
-            return Err(
-                Refusal::NotAllowed("you do not have permission to undo token changes".to_owned()).into()
-            );
+            return Err(Refusal::NotAllowed(text!(error_do_not_permission_undo)).into());
         }
         if !self.filter.is_specific() {
             return Err(Refusal::Usage("operation, serial, or administrator and since").into());

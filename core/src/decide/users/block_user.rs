@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use crate::context::{Context, Request};
 use crate::decide::directory::known_logins::record_token_login;
 use crate::decide::directory::subject::confirm_holder;
@@ -129,9 +131,7 @@ impl SetBlocked {
         let user = identified.into_new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
         require_unprotected_users(cx, &user.owners().cloned().collect())?;
         if self.is_blocked && (user.is_administrator() || is_local_admin_resolver(&user.owner.resolver)) {
-            let text = format!(
-                "users cannot be blocked in {ADMIN_REALM}; name their own realm, or remove the administrator"
-            );
+            let text = text!(error_users_cannot_blocked_in, admin_realm = ADMIN_REALM);
             return Err(Refusal::Invalid(text).about("realm").into());
         }
         Ok(user)
@@ -143,7 +143,7 @@ fn add_block(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     if caller.is_some_and(|caller| {
         user.has_login(&caller.login) && user.owners().any(|own| own.resolver == caller.resolver)
     }) {
-        return Err(Refusal::Conflict("you cannot block yourself".to_owned()).into());
+        return Err(Refusal::Conflict(text!(error_cannot_block_yourself)).into());
     }
     let mut has_changed = block::find(cx, user)?.is_none();
     let new = BlockV1 { at: cx.facts.now, by: caller.map_or("", |caller| &caller.login).into() };

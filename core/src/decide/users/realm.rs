@@ -1,5 +1,7 @@
 //! Realms and the default realm.
 
+use tessera_texts::text;
+
 use crate::decide::rights::reach::placeholder_for;
 use crate::resolver::resolver_name::{
     ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, parse_spec, spec,
@@ -152,11 +154,11 @@ fn parse_resolver_list(configuration: &Configuration, list: &str) -> Result<Vec<
         let Some((kind, name)) = parse_spec(&item) else {
             return Err(Refusal::Invalid(format!(
                 "'{item}' is not a resolver specification such as useridresolver.PasswdIdResolver.IdResolver.name"
-            )).about("resolvers"));
+            ).into()).about("resolvers"));
         };
         let spec = spec(kind, name);
         if !configuration.sources.contains_key(&spec) {
-            return Err(Refusal::NotFound(format!("resolver {spec} not found")).about("resolvers"));
+            return Err(Refusal::NotFound(text!(error_resolver_spec_not_found, spec)).about("resolvers"));
         }
         if !resolvers.contains(&spec) {
             resolvers.push(spec);
@@ -171,9 +173,10 @@ fn parse_resolver_list(configuration: &Configuration, list: &str) -> Result<Vec<
 /// Administrators also cannot remove the resolver that authenticated them from their own realm.
 fn check_lockout(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec]) -> Result<(), Refusal> {
     if name.as_str() == ADMIN_REALM && !resolvers.iter().any(is_local_admin_resolver) {
-        return Err(Refusal::Conflict(format!(
-            "realm {name} must include the resolver {LOCAL_ADMIN_RESOLVER}; otherwise you would lock yourself out \
-             if the other resolvers fail"
+        return Err(Refusal::Conflict(text!(
+            error_realm_name_must_include,
+            name,
+            local_admin_resolver = LOCAL_ADMIN_RESOLVER
         )));
     }
     let Some(admin) = &cx.facts.caller.administrator else { return Ok(()) };
@@ -181,9 +184,7 @@ fn check_lockout(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec])
         return Ok(());
     }
     let own_resolver = name_of(&admin.resolver);
-    Err(Refusal::Conflict(format!(
-        "the resolver {own_resolver} cannot be removed from {name}: you would lock yourself out"
-    )))
+    Err(Refusal::Conflict(text!(error_resolver_own_resolver_cannot, own_resolver, name)))
 }
 
 impl Request for DelRealm {
@@ -195,7 +196,7 @@ impl Request for DelRealm {
         let name = RealmName::normalized(required(self.realm.as_deref(), "realm")?);
         cx.audit.realm = name.as_str().into();
         if name.as_str() == ADMIN_REALM {
-            return Err(Refusal::Denied(format!("the admin realm {name} cannot be deleted")).into());
+            return Err(Refusal::Denied(text!(error_admin_realm_name_cannot, name)).into());
         }
         let configuration = cx.view.configuration();
         if !configuration.realms.contains_key(&name) {

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use crate::configuration::{ALIAS_PREFIX, Configuration};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
@@ -34,12 +36,10 @@ impl Request for ChangeRealmAliases {
         cx.audit.realm = realm.as_str().into();
         let configuration = cx.view.configuration();
         if !configuration.realms.contains_key(&realm) {
-            return Err(Refusal::NotFound(format!("realm {realm} not found")).about("realm").into());
+            return Err(Refusal::NotFound(text!(error_realm_realm_not_found, realm)).about("realm").into());
         }
         if realm.as_str() == ADMIN_REALM {
-            return Err(Refusal::Invalid(format!("the admin realm {realm} cannot have aliases"))
-                .about("realm")
-                .into());
+            return Err(Refusal::Invalid(text!(error_admin_realm_realm_cannot, realm)).about("realm").into());
         }
         let before: BTreeSet<RealmName> = configuration.aliases_of(&realm).cloned().collect();
         let mut after = before.clone();
@@ -49,7 +49,7 @@ impl Request for ChangeRealmAliases {
         for alias in &self.add {
             after.insert(parse_alias(&configuration, &realm, alias)?);
             if after.len() > ALIASES_MAX {
-                return Err(Refusal::Invalid(format!("a realm can have at most {ALIASES_MAX} aliases"))
+                return Err(Refusal::Invalid(text!(error_realm_can_at_most, aliases_max = ALIASES_MAX))
                     .about("add")
                     .into());
             }
@@ -72,13 +72,12 @@ impl Request for ChangeRealmAliases {
 fn parse_alias(configuration: &Configuration, realm: &RealmName, text: &str) -> Result<RealmName, Refusal> {
     let alias = RealmName::normalized(text);
     if alias.as_str().len() > ALIAS_LEN_MAX || RealmName::parse(text).as_ref() != Ok(&alias) {
-        return Err(Refusal::Invalid(format!(
-            "an alias must be 1 to {ALIAS_LEN_MAX} letters, digits, '_', '-' or '.'"
-        ))
-        .about("add"));
+        return Err(
+            Refusal::Invalid(text!(error_alias_must_1_alias, alias_len_max = ALIAS_LEN_MAX)).about("add")
+        );
     }
     if configuration.realms.contains_key(&alias) {
-        return Err(Refusal::Conflict(format!("{alias} is already the name of a realm")).about("add"));
+        return Err(Refusal::Conflict(text!(error_alias_already_name_realm, alias)).about("add"));
     }
     if configuration.realm_aliases.get(&alias) != Some(realm) {
         check_unused(configuration, &alias)?;
@@ -89,7 +88,7 @@ fn parse_alias(configuration: &Configuration, realm: &RealmName, text: &str) -> 
 /// Fails if the name is an alias.
 pub(super) fn check_unused(configuration: &Configuration, name: &RealmName) -> Result<(), Refusal> {
     match configuration.realm_aliases.get(name) {
-        Some(realm) => Err(Refusal::Conflict(format!("{name} is already an alias of realm {realm}"))),
+        Some(realm) => Err(Refusal::Conflict(text!(error_name_already_alias_realm, name, realm))),
         None => Ok(()),
     }
 }

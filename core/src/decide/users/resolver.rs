@@ -11,6 +11,8 @@ mod parameters;
 mod replace;
 mod save;
 
+use tessera_texts::text;
+
 use crate::configuration::fields::resolver::implied_values;
 use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::decide::directory::links::Links;
@@ -134,7 +136,7 @@ impl Request for GetResolver {
             return Err(Refusal::MissingParameter("resolver").into());
         };
         if name.is_empty() {
-            return Err(Refusal::Invalid("the 'resolver' parameter is empty".to_owned())
+            return Err(Refusal::Invalid("the 'resolver' parameter is empty".into())
                 .about("resolver")
                 .into());
         }
@@ -159,7 +161,7 @@ impl Request for DelResolver {
         let name = required(self.resolver.as_deref(), "resolver")?;
         cx.audit.info = name.into();
         if name == LOCAL_ADMIN_RESOLVER {
-            return Err(Refusal::Denied(format!("the resolver {name} cannot be deleted")).into());
+            return Err(Refusal::Denied(text!(error_resolver_name_cannot_deleted, name)).into());
         }
         let name = ResolverName::from(name);
         let configuration = cx.view.configuration();
@@ -167,7 +169,7 @@ impl Request for DelResolver {
         let spec = spec(resolver.kind, name.as_str());
         let realm_names: Vec<&str> = configuration.realms_with(&spec).map(RealmName::as_str).collect();
         if !realm_names.is_empty() {
-            let text = format!("resolver {name} is still used by these realms: {}", realm_names.join(", "));
+            let text = text!(error_resolver_name_still_used, name, realm_names = realm_names.join(", "));
             return Err(Refusal::Conflict(text).into());
         }
         replaced_groups::check_deletion(cx, name.as_str())?;

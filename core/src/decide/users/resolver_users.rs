@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::resolver::{GetResolvers, ResolverView};
 use super::userlist::ListedUser;
 use crate::context::{Context, Request};
@@ -41,7 +43,7 @@ fn authorized_spec(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec,
 }
 
 fn unavailable_error(resolver: &str) -> Refusal {
-    Refusal::Unavailable(format!("resolver {resolver} is unavailable"))
+    Refusal::Unavailable(text!(error_resolver_resolver_unavailable, resolver))
 }
 
 impl Request for ResolverUsers {

@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use ipnet::IpNet;
+use tessera_texts::{Text, text};
 
 use super::{Specificity, entries, split_negation};
 use crate::algo::radius::nas_identifier::{NasKey, is_valid_nas_identifier};
@@ -64,11 +65,14 @@ impl Entry {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "'{0}' is neither an address such as 10.1.2.3 nor a network such as 10.0.0.0/8, 10.0.0.0/255.0.0.0 or 2001:db8::/32, \
-     nor a NAS-Identifier such as nas:vpn, nor a RADIUS client that has an address"
-)]
+#[error("{}", Text::from(self))]
 pub struct InvalidClient(Box<str>);
+
+impl From<&InvalidClient> for Text {
+    fn from(InvalidClient(client): &InvalidClient) -> Self {
+        text!(error_client_neither_address_such, client)
+    }
+}
 
 /// Parses an address, or a network with a prefix length or netmask.
 fn parse_network(text: &str) -> Option<IpNet> {

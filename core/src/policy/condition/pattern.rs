@@ -7,15 +7,22 @@ use regex::{Regex, RegexBuilder};
 use regex_syntax::ParserBuilder;
 use regex_syntax::hir::Hir;
 use regex_syntax::hir::literal::{ExtractKind, Extractor};
+use tessera_texts::{Text, text};
 
 /// Memory limit per regex, so that policies cannot exhaust a node's memory.
 const EXPRESSION_BYTES_MAX: usize = 256 * 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("'{expression}' is not a valid regular expression: {problem}")]
+#[error("{}", Text::from(self))]
 pub struct InvalidPattern {
     expression: Box<str>,
     problem: Box<str>,
+}
+
+impl From<&InvalidPattern> for Text {
+    fn from(InvalidPattern { expression, problem }: &InvalidPattern) -> Self {
+        text!(error_expression_not_valid_regular, expression, problem)
+    }
 }
 
 /// A pattern that must match the entire input.

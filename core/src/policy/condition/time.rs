@@ -5,6 +5,8 @@
 
 mod normalize;
 
+use tessera_texts::{Text, text};
+
 use super::entries;
 use crate::time::time_zone::WallTime;
 
@@ -15,15 +17,11 @@ pub use normalize::{never_matches_warning, normalize};
 pub struct TimeCondition(Vec<Entry>);
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum InvalidTime {
-    #[error(
-        "'{0}' must have six fields: minute, hour, day of month, month, day of week (0 is Sunday) and year"
-    )]
     WrongFieldCount(Box<str>),
-    #[error("'{0}' must be '*', comma-separated numbers, a range a-b, or a step */n")]
     Field(Box<str>),
     /// A value is out of range.
-    #[error("invalid {unit} {value}: {rule}")]
     Value {
         unit: &'static str,
         value: Box<str>,
@@ -31,11 +29,23 @@ pub enum InvalidTime {
         rule: &'static str,
     },
     /// A range of years that ends before it begins.
-    #[error("the year range {0} ends before it begins")]
     ReversedYearRange(Box<str>),
     /// Each field is valid, but no date satisfies all of them.
-    #[error("'{0}' never matches: no date satisfies all of its fields")]
     NeverMatches(Box<str>),
+}
+
+impl From<&InvalidTime> for Text {
+    fn from(error: &InvalidTime) -> Self {
+        match error {
+            InvalidTime::WrongFieldCount(text) => text!(error_text_must_six_fields, text),
+            InvalidTime::Field(text) => text!(error_text_must_comma_separated, text),
+            InvalidTime::Value { unit, value, rule } => {
+                text!(error_invalid_unit_value_rule, unit, value, rule)
+            }
+            InvalidTime::ReversedYearRange(text) => text!(error_year_range_text_ends, text),
+            InvalidTime::NeverMatches(text) => text!(error_text_never_matches_no, text),
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,6 +6,8 @@
 mod hidden_groups;
 mod references;
 
+use tessera_texts::{Text, text};
+
 use super::pattern::{InvalidPattern, Pattern, UnanchoredRegex};
 use super::user_list::{parse_group, split_conditions};
 use super::{Specificity, split_negation};
@@ -22,16 +24,24 @@ pub struct UserCondition {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum InvalidUser {
-    #[error(transparent)]
     Pattern(#[from] InvalidPattern),
     /// A resolver condition does not end with a colon.
-    #[error("'{0}' is not a resolver condition such as 'resolver:' or 'login.resolver:'")]
     Resolver(Box<str>),
-    #[error("'{0}' has no attribute name after the '#'")]
     NoAttribute(Box<str>),
-    #[error("'{0}' has more than one of the operators ==, != and ~=")]
     Operators(Box<str>),
+}
+
+impl From<&InvalidUser> for Text {
+    fn from(error: &InvalidUser) -> Self {
+        match error {
+            InvalidUser::Pattern(pattern) => pattern.into(),
+            InvalidUser::Resolver(text) => text!(error_text_not_resolver_condition, text),
+            InvalidUser::NoAttribute(text) => text!(error_text_no_attribute_name, text),
+            InvalidUser::Operators(text) => text!(error_text_more_than_one, text),
+        }
+    }
 }
 
 /// The users that a condition can match, determined without querying a resolver.

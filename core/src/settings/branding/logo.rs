@@ -2,6 +2,7 @@
 
 use data_encoding::BASE64;
 use quick_xml::events::Event;
+use tessera_texts::{Text, text};
 
 pub const LOGO_KIB_MAX: usize = 128;
 
@@ -13,13 +14,21 @@ pub struct Logo {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum LogoError {
-    #[error("the logo is larger than {LOGO_KIB_MAX} KiB; scale it down to a height of about 100 pixels")]
     TooLarge,
-    #[error("the logo is not a PNG, JPEG, GIF, WebP or SVG image")]
     UnknownFormat,
-    #[error("expected a URL of the form data:image/png;base64,DATA")]
     NotDataUrl,
+}
+
+impl From<&LogoError> for Text {
+    fn from(error: &LogoError) -> Self {
+        match error {
+            LogoError::TooLarge => text!(error_logo_larger_than_logo, logo_kib_max = LOGO_KIB_MAX),
+            LogoError::UnknownFormat => text!(error_logo_not_png_jpeg),
+            LogoError::NotDataUrl => text!(error_expected_url_form_data),
+        }
+    }
 }
 
 impl Logo {

@@ -41,15 +41,23 @@ impl MailPart {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(self))]
 pub enum TemplateError {
-    #[error("the text is longer than {0} characters")]
     TooLong(usize),
-    #[error("{0} is not a valid placeholder for this email")]
     UnknownPlaceholder(String),
-    #[error("the body must contain {LINK}, with a space or line break on both sides")]
     MissingLink,
-    #[error("the subject must not contain {LINK}, because mail servers log subjects")]
     LinkInSubject,
+}
+
+impl From<&TemplateError> for Text {
+    fn from(error: &TemplateError) -> Self {
+        match error {
+            TemplateError::TooLong(max) => text!(mail_text_longer_than_max, max),
+            TemplateError::UnknownPlaceholder(name) => text!(mail_name_not_valid_placeholder, name),
+            TemplateError::MissingLink => text!(mail_body_must_contain_link, link = LINK),
+            TemplateError::LinkInSubject => text!(mail_subject_must_not_contain, link = LINK),
+        }
+    }
 }
 
 impl MailKind {

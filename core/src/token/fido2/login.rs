@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use tessera_texts::text;
 
 use super::credential::{
     COUNTER_KEY, LAST_AUTH_AT, LAST_USER_VERIFIED, StoredCredential, USER_HANDLE, counter, format_timestamp,
@@ -106,7 +107,7 @@ pub(super) fn is_allowed(models: &[Box<str>], model: &str) -> bool {
 }
 
 fn load_credential(token: &TokenV1) -> Result<StoredCredential, Refusal> {
-    StoredCredential::from_token(token).map_err(|error| Refusal::Internal(error.to_string()))
+    StoredCredential::from_token(token).map_err(|error| Refusal::Internal(error.to_string().into()))
 }
 
 /// Rejects the login unless `authorization` policies allow the passkey's authenticator model.
@@ -126,7 +127,7 @@ fn require_allowed_authenticator_model(
     if is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?, &stored.aaguid) {
         return Ok(());
     }
-    Err(Refusal::Denied(format!("authenticator model {} is not allowed", stored.aaguid)).into())
+    Err(Refusal::Denied(text!(error_authenticator_model_aaguid_not, aaguid = stored.aaguid)).into())
 }
 
 pub(super) fn issue_challenge(

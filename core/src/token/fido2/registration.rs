@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use serde_json::json;
+use tessera_texts::text;
 
 use super::credential::{
     COUNTER_KEY, CREDENTIAL_INFO_KEY, PHASE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE, format_timestamp,
@@ -90,7 +91,7 @@ impl RegistrationPolicy {
         let subject = PolicyTarget::user(owner);
         let rp_id = passkey_domain(cx, subject)?.ok_or(Refusal::NoRelyingParty)?;
         if rp_id.parse::<IpAddr>().is_ok() {
-            let text = format!("fido2_rp_id is the IP address {rp_id}, but passkeys require a domain name");
+            let text = text!(error_fido2_rp_id_ip, rp_id);
             return Err(Refusal::Conflict(text).into());
         }
         let rp_name = value(cx, &FIDO2_RP_NAME, subject)?.filter(|name| !name.trim().is_empty());
@@ -118,7 +119,7 @@ impl RegistrationPolicy {
 /// Starts registration. May be repeated until `finish` succeeds.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
     if draft.token.info.contains_key(CREDENTIAL_INFO_KEY) {
-        let text = format!("token {} already has a passkey: enroll another token", draft.serial);
+        let text = text!(error_token_serial_already_passkey, serial = draft.serial);
         return Err(Refusal::Conflict(text).into());
     }
     let owner = owner_of(cx, draft)?;
@@ -204,7 +205,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     let refuse = |problem: String| Stop::from(Refusal::invalid(RESPONSE_PARAM, problem));
     let pending = token_info::text(&draft.token.info, CHALLENGE_KEY).and_then(Fido2Challenge::read);
     let pending = pending.ok_or_else(|| {
-        let text = format!("no passkey registration is pending for token {}", draft.serial);
+        let text = text!(error_no_passkey_registration_pending, serial = draft.serial);
         Stop::from(Refusal::Conflict(text))
     })?;
     let rp_id = token_info::text(&draft.token.info, RP_ID).unwrap_or_default().to_owned();
@@ -230,13 +231,11 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     }
     let model = format_aaguid(&new_credential.aaguid);
     if !is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, PolicyTarget::user(&owner))?, &model) {
-        return Err(Refusal::Denied(format!("authenticator model {model} cannot be enrolled")).into());
+        return Err(Refusal::Denied(text!(error_authenticator_model_model_cannot, model)).into());
     }
     let id = base64url::encode(new_credential.id);
     if !cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into())).is_empty() {
-        return Err(
-            Refusal::Conflict("this passkey is already registered to another token".to_owned()).into()
-        );
+        return Err(Refusal::Conflict(text!(error_passkey_already_registered_another)).into());
     }
     let info = &mut draft.token.info;
     let is_required = token_info::text(info, "resident_key_requirement") == Some("required");

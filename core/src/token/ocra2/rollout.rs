@@ -90,10 +90,10 @@ pub(super) fn find(cx: &mut Context<'_>, request: &Init) -> Result<Serial, Stop>
     }
     match <[Serial; 1]>::try_from(found) {
         Ok([serial]) => Ok(serial),
-        Err(found) if found.is_empty() => {
-            Err(Refusal::NotFound(format!("user {} has no ocra2 token with a pending rollout", user.login))
-                .into())
-        }
+        Err(found) if found.is_empty() => Err(Refusal::NotFound(
+            format!("user {} has no ocra2 token with a pending rollout", user.login).into(),
+        )
+        .into()),
         Err(_) => Err(Refusal::AmbiguousSerial(user.login).into()),
     }
 }
@@ -224,7 +224,8 @@ fn activation_bytes(code: &SecretText) -> Result<Zeroizing<Vec<u8>>, Refusal> {
 
 /// Decrypts the shared secret from phase 0. Fails unless a rollout is in progress.
 fn shared_secret(cx: &Context<'_>, draft: &TokenDraft) -> Result<Zeroizing<Vec<u8>>, Stop> {
-    let refuse = |problem: &str| Stop::from(Refusal::Invalid(format!("token {}: {problem}", draft.serial)));
+    let refuse =
+        |problem: &str| Stop::from(Refusal::Invalid(format!("token {}: {problem}", draft.serial).into()));
     let stored = token_info::text(&draft.token.info, SHARED_SECRET)
         .ok_or_else(|| refuse("no rollout is in progress"))?;
     let sealed = Sealed::from_text(stored).ok_or_else(|| refuse("the shared secret is corrupt"))?;

@@ -29,7 +29,7 @@ pub(in crate::token) fn check(action: &str, url: Option<&str>, expected: &str) -
     match KNOWN_ENDPOINTS.into_iter().find(|endpoint| normalized.ends_with(endpoint)) {
         Some(found) if found != expected => Err(Refusal::Conflict(format!(
             "policy action {action}: this token's app must pair at {expected}, but the URL points to {found}"
-        ))),
+        ).into())),
         Some(_) | None => Ok(()),
     }
 }

@@ -39,7 +39,7 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
     };
     let partition = match from_policy {
         Some(number) => u32::try_from(number)
-            .map_err(|_| Refusal::Invalid(format!("invalid partition number {number}")))?,
+            .map_err(|_| Refusal::Invalid(format!("invalid partition number {number}").into()))?,
         None => {
             if cluster_secret(cx, ROOT_KEY)?.is_none() {
                 let root = Zeroizing::new(cx.random.bytes::<32>());
@@ -104,7 +104,8 @@ pub(crate) fn existing_key(cx: &mut Context<'_>, partition: u32) -> Result<Optio
     match key {
         Some(key) => Ok(Some(key)),
         None => {
-            Err(Refusal::Conflict(format!("{name} is not a valid key: expected 64 bytes in base64")).into())
+            Err(Refusal::Conflict(format!("{name} is not a valid key: expected 64 bytes in base64").into())
+                .into())
         }
     }
 }

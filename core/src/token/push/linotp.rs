@@ -71,7 +71,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
 /// Stores a phone's key. The request can be repeated with the same key. An already paired phone may only update
 /// its address.
 pub(super) fn pair(token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1, Stop> {
-    let refuse = |text: &str| Err(Refusal::Conflict(text.to_owned()).into());
+    let refuse = |text: &str| Err(Refusal::Conflict(text.into()).into());
     let mut token = token.clone();
     let is_other_address =
         token_info::text(&token.info, PUSH_ADDRESS).is_some_and(|known| known != paired.address);
@@ -118,7 +118,7 @@ pub(super) fn issue_challenge(
     let number = token_info::integer(info, TOKEN_ID).ok().flatten();
     let number = number.and_then(|number| u32::try_from(number).ok());
     let Some((number, key)) = number.zip(phone_public_key(trigger.token)) else {
-        return Err(Refusal::Conflict("the token is not paired with a phone".to_owned()).into());
+        return Err(Refusal::Conflict("the token is not paired with a phone".into()).into());
     };
     let callback = Callback::from_policies(cx, trigger.token, (&PUSHTOKEN_CHALLENGE_URL, None), None)?;
     let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");

@@ -93,7 +93,7 @@ fn hash(credential: &str) -> String {
 fn normalize_url(url: &str) -> Result<String, Stop> {
     let refuse = |problem: &str| {
         let text = format!("policy action {}: {problem}", PUSHTOKEN_PAIRING_URL.name);
-        Stop::from(Refusal::Conflict(text))
+        Stop::from(Refusal::Conflict(text.into()))
     };
     let url = Url::parse(url.trim()).ok_or_else(|| refuse("expected a URL"))?;
     if !matches!(url.scheme.to_lowercase().as_str(), "http" | "https") {
@@ -151,7 +151,7 @@ pub(super) fn clear_pairing(info: &mut TokenInfo) {
 
 /// Returns the request signing key, generating it on first use. Every phone stores the corresponding public key.
 fn signing_key(cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
-    let unusable = || Stop::from(Refusal::Internal("the push signing key is corrupt".to_owned()));
+    let unusable = || Stop::from(Refusal::Internal("the push signing key is corrupt".into()));
     if let Some(stored) = cluster_secret(cx, SIGNING_KEY)? {
         return SigningKey::read(&stored).ok_or_else(unusable);
     }
@@ -310,7 +310,7 @@ pub(super) fn issue_challenge(
     prompt: String,
 ) -> Result<(String, PushPrompt), Stop> {
     if !trigger.token.info.contains_key(PUBLIC_KEY) {
-        return Err(Refusal::Conflict("the token is not paired with a phone".to_owned()).into());
+        return Err(Refusal::Conflict("the token is not paired with a phone".into()).into());
     }
     let owner = match trigger.auth.user {
         Some(user) => Some(user.clone()),

@@ -34,7 +34,7 @@ fn counters(values: &[(u64, &str)]) -> UpcomingOtps {
 cases! {
     requires_the_setting_a_policy_and_the_permission(site) {
         let Err(Refusal::Denied(text)) = get_otp(&mut site, "H1") else { panic!("expected an error") };
-        assert!(text.contains("linotpGetotp.active"), "{text}");
+        assert!(text.to_string().contains("linotpGetotp.active"), "{text}");
         assert!(get_otps(&mut site, "H1", 1).is_err());
         site.state.set("linotpGetotp.active", "True");
         assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed));
@@ -67,7 +67,7 @@ cases! {
         site.check("hans", &pin_and_otp(1), true);
         for count in [None, Some(0)] {
             let request = GetOtps { serial: Some("H1".to_owned()), count };
-            assert_eq!(site.state.run(&request).unwrap_err(), Refusal::Invalid("No count specified".to_owned()).about("count"));
+            assert_eq!(site.state.run(&request).unwrap_err(), Refusal::Invalid("No count specified".into()).about("count"));
         }
         assert_eq!(get_otps(&mut site, "H9", 1), Err(Refusal::UnknownSerial("H9".to_owned())));
     }

@@ -25,7 +25,10 @@ fn helpdesk_state(realms: &str) -> TestState {
 fn assert_requires_all_realms(request: &impl Request) {
     let mut state = helpdesk_state("corp, lab");
     let refusal = state.run(request).err();
-    assert!(matches!(&refusal, Some(Refusal::NotAllowed(text)) if text.contains("(*)")), "{refusal:?}");
+    assert!(
+        matches!(&refusal, Some(Refusal::NotAllowed(text)) if text.to_string().contains("(*)")),
+        "{refusal:?}"
+    );
     assert_eq!(state.token("A").realms.len(), 1);
     let mut state = helpdesk_state("*");
     assert!(state.run(request).is_ok());

@@ -83,7 +83,10 @@ fn assert_needs_r2(prepare: fn(&mut Site), request: &impl Request) {
     prepare(&mut site);
     limit_to(&mut site, "r1");
     let refusal = site.state.run(request).err();
-    assert!(matches!(&refusal, Some(Refusal::NotAllowed(text)) if text.contains("realm r2")), "{refusal:?}");
+    assert!(
+        matches!(&refusal, Some(Refusal::NotAllowed(text)) if text.to_string().contains("realm r2")),
+        "{refusal:?}"
+    );
     limit_to(&mut site, "r1, r2");
     assert_eq!(site.state.run(request).err(), None);
 }

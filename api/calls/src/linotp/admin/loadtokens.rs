@@ -142,7 +142,7 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     };
     if let Some(problem) = &parsed_file.notes.why_empty {
         // No token gets an audit row, so the attempt is audited as rejected whatever the reply.
-        let rejection = reject_import(&call, &form, Refusal::Invalid(problem.to_string())).await?;
+        let rejection = reject_import(&call, &form, Refusal::Invalid(problem.to_string().into())).await?;
         if !reports_empty_file(&parsed_file, problem, &form, strict) {
             return Ok(rejection);
         }
@@ -188,7 +188,7 @@ async fn first_row_error(
 }
 
 fn invalid_file(problem: &impl ToString) -> Refusal {
-    Refusal::Invalid(problem.to_string()).about("file")
+    Refusal::Invalid(problem.to_string().into()).about("file")
 }
 
 /// Drops a refusal's error code. Policy denials are returned as errors, because LinOTP always sends them as JSON.
@@ -196,7 +196,7 @@ fn without_code(refusal: Refusal) -> Result<Refusal, Failure> {
     if let Refusal::NotAllowed(problem) = refusal {
         return Err(Refusal::Denied(problem).into());
     }
-    Ok(refusal.reworded(refusal.to_string()))
+    Ok(refusal.reworded(refusal.to_string().into()))
 }
 
 /// Audits the rejection and renders it in the request's reply format.
@@ -223,7 +223,7 @@ fn take_uploaded_file(params: &mut Params) -> Result<(Vec<u8>, ImportReplyFormat
 }
 
 fn empty_file_error() -> Refusal {
-    Refusal::Invalid("Error loading tokens. File or Type empty!".to_owned())
+    Refusal::Invalid("Error loading tokens. File or Type empty!".into())
 }
 
 fn read(
@@ -234,14 +234,14 @@ fn read(
     let kind = params.non_empty("type").ok_or_else(|| ReadError::Json(empty_file_error()))?.to_owned();
     let format = Format::find(&kind).ok_or_else(|| {
         let formats = Format::ALL.map(Format::name).join(", ");
-        ReadError::Formatted(format!("Unknown file type: {kind}. Supported types: {formats}"))
+        ReadError::Formatted(format!("Unknown file type: {kind}. Supported types: {formats}").into())
     })?;
     let mut options = options(params, format)?;
     options.options.allows_empty = format.is_from_linotp() || matches!(form, ImportReplyFormat::Lines);
     if content.is_empty() {
         return Err(match form {
             ImportReplyFormat::Xml(_) | ImportReplyFormat::Lines => {
-                ReadError::Formatted(empty_file_error().to_string())
+                ReadError::Formatted(empty_file_error().to_string().into())
             }
             ImportReplyFormat::Json => ReadError::Json(empty_file_error()),
         });

@@ -92,10 +92,7 @@ pub(crate) async fn sign_in(
 /// The caller is not authenticated, so only the audit log has the cause.
 fn outage() -> Failure {
     let text = "the credentials could not be checked because a service is unavailable; try again later";
-    Failure::Status {
-        refusal: Refusal::Unavailable(text.to_owned()),
-        status: StatusCode::SERVICE_UNAVAILABLE,
-    }
+    Failure::Status { refusal: Refusal::Unavailable(text.into()), status: StatusCode::SERVICE_UNAVAILABLE }
 }
 
 /// The `detail` of a rejected login.

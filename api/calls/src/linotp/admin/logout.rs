@@ -16,7 +16,7 @@ pub(crate) const LOGOUT: Doc =
 pub(crate) async fn logout(mut call: Call) -> Result<Reply, Failure> {
     // A browser sends the cookie along when another site links here.
     if call.headers.get("sec-fetch-site").is_some_and(|site| site == "cross-site") {
-        return Err(Refusal::Denied("another site cannot end the session".to_owned()).into());
+        return Err(Refusal::Denied("another site cannot end the session".into()).into());
     }
     let reply = reply::success(true, 1, Some(Message::new("Logout successful")));
     // An API key has no session.

@@ -283,7 +283,8 @@ pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {
         (Some(row), None) => Ok(reply::value(Token::new(row))),
         (None, _) => Ok(reply::value(EmptyObject {}).with_error(&Refusal::UnknownSerial(serial))),
         (Some(_), Some(_)) => {
-            let refusal = Refusal::Invalid(format!("more than one token matches {serial}")).about("serial");
+            let refusal =
+                Refusal::Invalid(format!("more than one token matches {serial}").into()).about("serial");
             Err(Failure::Refused { refusal, id: 1 })
         }
     }

@@ -54,7 +54,7 @@ pub(crate) async fn getotp(call: Call) -> Result<Reply, Failure> {
         }
         GetOtpReply::NotAllowed => {
             let text = "no gettoken policy allows you to retrieve this token's OTP";
-            return Err(Failure::Refused { refusal: Refusal::Denied(text.to_owned()), id: 1 });
+            return Err(Failure::Refused { refusal: Refusal::Denied(text.into()), id: 1 });
         }
     };
     Ok(disable_caching(reply))

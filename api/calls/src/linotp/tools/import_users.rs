@@ -94,7 +94,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     let dry_run = call.params.is_set("dryrun");
     if is_plain {
         let hash_result = call.shared.node.hash_passwords(&resolver, users, dry_run).await;
-        users = hash_result.map_err(|problem| Refusal::Invalid(problem.to_string()))?;
+        users = hash_result.map_err(|problem| Refusal::Invalid(problem.to_string().into()))?;
     }
     let first = users.iter().take(if dry_run { PREVIEW_USERS } else { 0 }).map(preview).collect();
     let ignores_case = call.params.flag("ignore_case")?;
@@ -105,7 +105,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
 
 /// Parses the users and checks that they fit within the storage limit.
 fn read_uploaded_users(params: &Params, content: Vec<u8>, is_plain: bool) -> Result<ParsedUsers, Refusal> {
-    let to_refusal = |problem: &dyn Display| Refusal::Invalid(problem.to_string()).about("file");
+    let to_refusal = |problem: &dyn Display| Refusal::Invalid(problem.to_string().into()).about("file");
     let form = file_format(params)?;
     let text = decode_text(content, params.text("encoding").unwrap_or_default())
         .map_err(|problem| to_refusal(&problem))?;

@@ -54,7 +54,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
             .run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, serial))
             .await?
             .prompt;
-        let refusal = Refusal::Conflict("cannot issue a challenge for this token".to_owned());
+        let refusal = Refusal::Conflict("cannot issue a challenge for this token".into());
         return Ok(response::verdict_reply(
             false,
             1,
@@ -64,7 +64,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let poll =
         call.run_in_session("verify", PollChallenges { transaction, ..PollChallenges::default() }).await?;
     let [status] = poll.challenges.as_slice() else {
-        return Err(Refusal::NotFound("the transaction ID must match exactly one open challenge".to_owned())
+        return Err(Refusal::NotFound("the transaction ID must match exactly one open challenge".into())
             .about("transactionid")
             .into());
     };

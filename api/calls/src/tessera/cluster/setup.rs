@@ -64,20 +64,20 @@ struct SetupKeys<'a> {
 /// Logs the cause instead of returning it, because it contains file paths that anonymous callers must not see.
 fn key_read_error(error: impl std::error::Error) -> Refusal {
     tracing::error!(%error, "failed to read the keys for a new node");
-    Refusal::Internal("the node failed to read its keys; see its log".to_owned())
+    Refusal::Internal("the node failed to read its keys; see its log".into())
 }
 
 fn load_ca(config: &NodeConfig) -> Result<(IssuedCertificate, &Renewal), Refusal> {
     let (Some(renewal), Some(_)) = (&config.cluster.renewal, &config.http.tls) else {
         let problem =
             "setup tokens need a node with HTTPS and cluster.ca_key_file; use `tessera cluster token`";
-        return Err(Refusal::Conflict(problem.to_owned()));
+        return Err(Refusal::Conflict(problem.into()));
     };
     let ca = certificates::load_ca(&config.cluster.tls.ca, &renewal.ca_key_file).map_err(key_read_error)?;
     // The whole certificate file is sent to anonymous callers, and some tools store the key in the same file.
     if ca.certificate_pem.contains("PRIVATE KEY") {
         let problem = "setup tokens need a cluster.ca_file that contains only certificates";
-        return Err(Refusal::Conflict(problem.to_owned()));
+        return Err(Refusal::Conflict(problem.into()));
     }
     Ok((ca, renewal))
 }

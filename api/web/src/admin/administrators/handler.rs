@@ -18,6 +18,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::{Administrator, Caller};
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use tessera_core::user::{RealmName, ResolverSpec};
+use tessera_texts::text;
 
 use super::role_form::RoleForm;
 use super::view::{AdminResolver, AdministratorsPage, Dialog, LocalAdmin};
@@ -49,7 +50,7 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
             let is_stale =
                 matches!(&failure, Failure::Refused { refusal, .. } if refusal.parameter() == Some(REVISION));
             let dialog = if is_stale { Dialog::Closed } else { Dialog::parse(&action) };
-            render_page(&call, dialog, &username, Some(form_problem(failure)?)).await
+            render_page(&call, dialog, &username, Some(form_problem(&call, failure)?)).await
         }
     }
 }
@@ -97,7 +98,7 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             call.run_as_action("admins/remove", RemoveAdmin { login }).await?;
             "remove"
         }
-        _ => return Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
+        _ => return Err(Refusal::Invalid(text!(common_unknown_action_action, action)).into()),
     };
     Ok(Flash::new(flash_action, username).redirect_to(call, PAGE))
 }

@@ -51,7 +51,7 @@ impl RoleForm {
 
     /// Returns the selection. No field has a default, so that an incomplete form grants nothing.
     pub(super) fn selection(&self, language: Language) -> Result<RoleParams, Refusal> {
-        let problem = |text| Refusal::Invalid(language.say(text).to_owned());
+        let problem = |text| Refusal::Invalid(language.say(text).into());
         let role = self.role.ok_or_else(|| problem(msg::admin_choose_role))?;
         let has_all = self.realms.iter().any(|realm| realm == ALL_REALMS);
         if role != Role::Owner && (self.realms.is_empty() || (has_all && self.realms.len() > 1)) {

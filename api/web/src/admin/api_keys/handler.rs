@@ -9,6 +9,7 @@ use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, REALM, RevokeApiKey};
 use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
+use tessera_texts::text;
 
 use super::view::{ApiKeysPage, Dialog, Draft, Expiry, Key, new_key_page};
 use crate::admin::context::AdminContext;
@@ -38,7 +39,7 @@ pub(crate) async fn keys(call: Call) -> Result<Reply, Failure> {
     }
     match run_action(&call, &dialog).await {
         Ok(reply) => Ok(reply),
-        Err(failure) => render_page(&call, &dialog, Some(form_problem(failure)?)).await,
+        Err(failure) => render_page(&call, &dialog, Some(form_problem(&call, failure)?)).await,
     }
 }
 
@@ -69,11 +70,11 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
         }
         Dialog::Revoke(name) => {
             if !call.run_as_action("admins/keys/revoke", RevokeApiKey { name: Some(name.clone()) }).await? {
-                return Err(Refusal::NotFound(format!("API key '{name}' not found")).into());
+                return Err(Refusal::NotFound(text!(api_key_api_key_name_not, name)).into());
             }
             Ok(Flash::new("revoke", name).redirect_to(call, PAGE))
         }
-        Dialog::Closed => Err(Refusal::Invalid("unknown action".to_owned()).into()),
+        Dialog::Closed => Err(Refusal::Invalid(text!(common_unknown_action)).into()),
     }
 }
 

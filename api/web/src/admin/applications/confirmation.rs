@@ -63,7 +63,7 @@ impl Confirmation<'_> {
                 Ok(found) => {
                     (impact::confirmation(language, found, &html! { button.button.main name="action" value="confirm" { (self.verb) } (cancel) }))
                 }
-                Err(refusal) => { p.problem role="alert" { (problem_text(refusal)) } p { (cancel) } }
+                Err(refusal) => { p.problem role="alert" { (problem_text(language, refusal)) } p { (cancel) } }
             }
         }
     }

@@ -35,7 +35,9 @@ pub(super) async fn page(
             if client.is_some() { radius_clients::run_test(call).await } else { run_test(call).await };
         match tested {
             Ok(reply) => result = Some(reply),
-            Err(failure) => problem = Some(problem_text(&extract_refusal(failure)?)),
+            Err(failure) => {
+                problem = Some(problem_text(call.page_request.language, &extract_refusal(failure)?))
+            }
         }
     }
     let state = result.iter().flat_map(|result| &result.attributes).find(|[name, _]| name == "State");

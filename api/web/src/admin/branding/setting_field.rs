@@ -73,7 +73,7 @@ pub(super) async fn save(
     if let Failure::Refused { refusal: Refusal::InvalidParameter { name, problem }, .. } = &failure
         && let Some(field) = fields.iter_mut().find(|field| field.key == *name)
     {
-        field.problem = Some(problem.clone());
+        field.problem = Some(call.page_request.language.localize(problem));
         // The administrator has now been warned about any concurrent change, so saving again may overwrite it.
         field.original = stored_value(call, name);
         return Ok(false);

@@ -47,7 +47,7 @@ pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     )
     .await?;
     let started = call.shared.node.store().trigger_snapshot_on(node).await;
-    let started = started.map_err(|error| Refusal::Unavailable(error.to_string()).into());
+    let started = started.map_err(|error| Refusal::Unavailable(error.to_string().into()).into());
     report_result(&call, started, "snapshot", node).await
 }
 
@@ -85,6 +85,6 @@ async fn report_result(
             let target = say!(call.page_request.language, cluster_node_node, node);
             Ok(Flash::new(action, &target).redirect_to(call, PAGE))
         }
-        Err(failure) => render_page(call, Some(&form_problem(failure)?)).await,
+        Err(failure) => render_page(call, Some(&form_problem(call, failure)?)).await,
     }
 }

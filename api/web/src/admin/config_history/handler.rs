@@ -60,7 +60,7 @@ pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
             let subject = ctx.language.say(msg::common_configuration);
             return Ok(Flash::new("roll-back", subject).redirect_to(&call, Tab::History.url()));
         }
-        Err(failure) => Err(problem_text(&extract_refusal(failure)?)),
+        Err(failure) => Err(problem_text(call.page_request.language, &extract_refusal(failure)?)),
     };
     Ok(ctx.page(&rollback_title(ctx.language, target), &view(&ctx).rollback(target, &preview), None))
 }

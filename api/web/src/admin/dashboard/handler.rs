@@ -18,6 +18,7 @@ use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::system::setup_checklist::SetupProgress;
 use tessera_core::decision::Refusal;
 use tessera_core::settings::branding::HIDE_CHECKLIST_KEY;
+use tessera_texts::text;
 
 use super::applications::Applications;
 use super::checklist::Checklist;
@@ -36,7 +37,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     match ctx.visible_sections().first() {
         Some(Section::Dashboard) => {}
         Some(section) => return Ok(see_other(section.url())),
-        None => return Err(Refusal::NotAllowed("no policy grants you any permissions yet".to_owned()).into()),
+        None => return Err(Refusal::NotAllowed(text!(dashboard_no_policy_grants_any)).into()),
     }
     let timeout = loading_timeout(&call);
     let applications: Vec<_> = call.shared.node.configuration().all_applications().cloned().collect();

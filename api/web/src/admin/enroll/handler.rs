@@ -22,7 +22,7 @@ use tessera_core::record::TokenType;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 use tessera_core::token::serial::NextSerial;
-use tessera_texts::msg;
+use tessera_texts::{msg, text};
 
 use super::devices::{Pairing, Passkey, recovery_codes_page};
 use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, one_time_secrets_page};
@@ -47,11 +47,11 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
         "assign" => assign(&call).await,
         "register" => register(&mut call).await,
         "confirm" => return verify_first_code(&mut call).await,
-        _ => Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
+        _ => Err(Refusal::Invalid(text!(common_unknown_action_action, action)).into()),
     };
     match result {
         Ok(reply) => Ok(reply),
-        Err(failure) => form(&call, Some(&form_problem(failure)?)).await,
+        Err(failure) => form(&call, Some(&form_problem(&call, failure)?)).await,
     }
 }
 
@@ -69,9 +69,7 @@ fn owner(call: &Call) -> (String, String) {
 async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     if !ctx.may_enroll() && !ctx.has_right("admin/assign") {
-        return Err(
-            Refusal::NotAllowed("you do not have permission to enroll or assign tokens".to_owned()).into()
-        );
+        return Err(Refusal::NotAllowed(text!(enroll_do_not_permission_enroll)).into());
     }
     let method = EnrollMethod::parse(call.params.text("type").unwrap_or_default());
     let (login, realm) = owner(call);
@@ -265,7 +263,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
             let back = return_url(&login, &realm, serial);
             return Ok(Flash::new("create", serial).redirect_to(call, &back));
         }
-        Err(Failure::Refused { refusal, .. }) => problem_text(&refusal),
+        Err(Failure::Refused { refusal, .. }) => problem_text(call.page_request.language, &refusal),
         Err(other) => return Err(other),
     };
     let enrolled = call.run_as_action("admin/init", retry).await?;

@@ -35,10 +35,10 @@ impl Method {
         let name = method_name(language, self.token_type);
         let reason = match self.problem.as_ref().map(Option::as_ref).transpose()? {
             Err(refusal) => {
-                let cause = problem_text(refusal);
+                let cause = problem_text(language, refusal);
                 return Some(say!(language, invitation_name_could_not_checked, name, cause));
             }
-            Ok(MethodProblem::Enrollment(refusal)) => &problem_text(refusal),
+            Ok(MethodProblem::Enrollment(refusal)) => &problem_text(language, refusal),
             Ok(MethodProblem::NotAccepted(application)) => {
                 &say!(language, invitation_application_does_not_accept, application)
             }

@@ -13,7 +13,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::admin::init_action_name;
 use tessera_core::record::{Channel, TokenType};
 use tessera_core::user::RealmName;
-use tessera_texts::msg;
+use tessera_texts::{msg, text};
 
 use super::form::{InvitationForm, Method, OFFERED_TYPES};
 use super::view::{JobPage, job_list, job_url, title};
@@ -88,7 +88,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
             Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal))
                 if !matches!(refusal, Refusal::NotAllowed(_)) =>
             {
-                problem = Some(problem_text(&refusal));
+                problem = Some(problem_text(call.page_request.language, &refusal));
             }
             Err(other) => return Err(other),
         }
@@ -103,8 +103,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     } else {
         Some(configuration.canonical_realm(&filter.realm)).filter(|realm| realms.contains(&realm))
     };
-    let realm =
-        realm.ok_or_else(|| Refusal::NotAllowed("you may not enroll tokens in this realm".to_owned()))?;
+    let realm = realm.ok_or_else(|| Refusal::NotAllowed(text!(invitation_may_not_enroll_tokens)))?;
     filter.realm = realm.to_string();
     // Bypass the cache: the job reads the directory afresh, so the count that the administrator confirms must be
     // current too.

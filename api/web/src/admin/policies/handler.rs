@@ -17,7 +17,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::{Policy, PolicyFields, Scope};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
-use tessera_texts::{msg, say};
+use tessera_texts::{msg, say, text};
 
 use super::draft::Draft;
 use super::dry_run::DryRun;
@@ -121,7 +121,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
 }
 
 fn not_found(name: &str) -> Refusal {
-    Refusal::NotFound(format!("policy '{name}' not found"))
+    Refusal::NotFound(text!(policy_policy_name_not_found, name))
 }
 
 async fn load_draft(call: &Call, name: &str) -> Result<Draft, Failure> {
@@ -150,7 +150,10 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
             redisplay_form(
                 call,
                 draft,
-                SaveError { problem: Some(problem_text(&refusal)), ..SaveError::default() },
+                SaveError {
+                    problem: Some(problem_text(call.page_request.language, &refusal)),
+                    ..SaveError::default()
+                },
             )
             .await
         }
@@ -234,8 +237,15 @@ async fn show_conflict(
 
 async fn show_refusal(call: &Call, draft: Draft, failure: Failure) -> Result<Reply, Failure> {
     let Failure::Refused { refusal, .. } = &failure else { return Err(failure) };
-    redisplay_form(call, draft, SaveError { problem: Some(problem_text(refusal)), ..SaveError::default() })
-        .await
+    redisplay_form(
+        call,
+        draft,
+        SaveError {
+            problem: Some(problem_text(call.page_request.language, refusal)),
+            ..SaveError::default()
+        },
+    )
+    .await
 }
 
 async fn redisplay_form(call: &Call, draft: Draft, save_error: SaveError) -> Result<Reply, Failure> {
@@ -271,7 +281,7 @@ async fn form(
     let (actions, choices) = (convert::actions(scope, action), convert::available_actions(scope, action));
     let error = |problem: &PolicyFieldError| FieldError {
         field: Some(problem.field.clone()),
-        reason: problem.reason.clone(),
+        reason: call.page_request.language.localize(&problem.reason),
     };
     let errors: Vec<_> = dry_run.problems.iter().map(error).chain(draft.errors.iter().cloned()).collect();
     let policy = convert::policy(&dry_run.policy);

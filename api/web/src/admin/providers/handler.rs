@@ -17,7 +17,7 @@ use tessera_core::decision::facts::ProviderTest;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::{Channel, Key};
 use tessera_core::secret::SecretText;
-use tessera_texts::{Language, msg};
+use tessera_texts::{Language, msg, text};
 
 use super::fields::{class_name, classes, fields_of};
 use super::form::{FormValues, Provider, TestResult};
@@ -50,7 +50,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let all = list_providers(&call, channel).await?;
     let is_only = all.len() == 1;
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
-    let missing = || Refusal::NotFound(format!("{} provider {name} not found", channel.name()));
+    let missing =
+        || Refusal::NotFound(text!(provider_channel_provider_name_not, channel = channel.name(), name));
     let stored = found.ok_or_else(missing)?;
     let kind = kind(&stored).ok_or_else(|| invalid_param("class", "not supported by this version"))?;
     ProviderContext { channel, kind, name, is_only_provider: is_only, stored: Some(stored) }
@@ -238,7 +239,7 @@ impl ProviderContext {
                 )?;
                 Ok(redirect("remove", "/manage/messages"))
             }
-            _ => Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
+            _ => Err(Refusal::Invalid(text!(common_unknown_action_action, action)).into()),
         }
     }
 

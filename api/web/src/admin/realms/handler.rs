@@ -12,6 +12,7 @@ use tessera_core::decide::users::resolver_overview::{GetResolverOverview, Resolv
 use tessera_core::decision::Refusal;
 use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::{RealmName, ResolverSpec};
+use tessera_texts::text;
 
 use super::view::{Member, PendingChange, RealmPage};
 use crate::admin::context::AdminContext;
@@ -27,7 +28,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Resolvers).await?;
     let overview = call.run_as_action("system/getResolvers", GetResolverOverview::default()).await?;
     let realm = overview.realms.iter().find(|realm| realm.name == name);
-    let realm = realm.ok_or_else(|| Refusal::NotFound(format!("realm {name} not found")))?;
+    let realm = realm.ok_or_else(|| Refusal::NotFound(text!(realm_realm_name_not_found, name)))?;
     let pending = unreviewed_change(&call, realm, &overview).await?;
     let problem = match call.params.text("action").filter(|_| pending.is_none()) {
         None => None,

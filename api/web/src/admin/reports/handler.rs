@@ -44,7 +44,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             Ok((date, _)) => {
                 return Ok(Flash::new("forget", &date).redirect_to(&call, PAGE));
             }
-            Err(failure) => Some(form_problem(failure)?),
+            Err(failure) => Some(form_problem(&call, failure)?),
         },
         Some(other) => return Err(invalid_param("action", &format!("unknown action '{other}'")).into()),
     };
@@ -53,7 +53,9 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let has_dialog = problem.is_some() || call.params.text("ask") == Some("forget");
     let (period, period_error) = match TrendPeriod::read(&call.params, ctx.now) {
         Ok(period) => (period, None),
-        Err(refusal) => (TrendPeriod::last_30_days(ctx.now), Some(problem_text(&refusal))),
+        Err(refusal) => {
+            (TrendPeriod::last_30_days(ctx.now), Some(problem_text(call.page_request.language, &refusal)))
+        }
     };
     let trend = match ctx.has_right("reporting.access/period") {
         true => Some(trend_section(&call, &ctx, period, has_dialog).await?),

@@ -31,7 +31,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
                 let refusal = extract_refusal(failure)?;
                 // A stale form shows the current values instead.
                 form = (refusal.parameter() != Some(REVISION)).then_some(request);
-                problem = Some(problem_text(&refusal));
+                problem = Some(problem_text(call.page_request.language, &refusal));
             }
         }
     }

@@ -56,9 +56,9 @@ pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
     }
     match &editor.refusal {
         Some(Refusal::InvalidParameter { name, problem }) if name != new_setting(&call).0 => {
-            problems.by_key.insert(name.clone(), problem.clone());
+            problems.by_key.insert(name.clone(), call.page_request.language.localize(problem));
         }
-        Some(refusal) => problems.new_setting = Some(problem_text(refusal)),
+        Some(refusal) => problems.new_setting = Some(problem_text(call.page_request.language, refusal)),
         None => {}
     }
     render_page(&call, &ctx, &editor, &problems).await

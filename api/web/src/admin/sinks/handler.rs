@@ -7,6 +7,7 @@ use tessera_api_ops::sinks::{read, run_test};
 use tessera_core::decide::system::sinks::{DEFAULT_BATCH_SIZE, ListSinks, RemoveSink, SetSink};
 use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
+use tessera_texts::text;
 
 use super::table::{clear_parameter, table};
 use super::view::{Dialog, PAGE, SinksPage, new_secret_page};
@@ -27,7 +28,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
             removed.map(|()| Some(Flash::new("remove", &name).redirect_to(&call, PAGE)))
         }
         "try" => run_test(&call).await.map(|outcome| tested = Some(outcome)).map(|()| None),
-        _ => Err(Refusal::Invalid("unknown action".to_owned()).into()),
+        _ => Err(Refusal::Invalid(text!(common_unknown_action)).into()),
     };
     match result {
         Ok(Some(reply)) => return Ok(reply),

@@ -31,7 +31,7 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
             let target = Tab::Subscription.name(call.page_request.language);
             Ok(Flash::new(action, target).redirect_to(&call, Tab::Subscription.url()))
         }
-        Err(failure) => render_page(&call, Some(form_problem(failure)?)).await,
+        Err(failure) => render_page(&call, Some(form_problem(&call, failure)?)).await,
     }
 }
 

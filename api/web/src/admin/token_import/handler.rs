@@ -7,7 +7,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_api_ops::token_import::{self, ImportOptions, ParsedFile, ReadError, Summary};
+use tessera_api_ops::token_import::{self, ImportOptions, ParsedFile, Summary};
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
 use tessera_core::import::ImportProblem;
@@ -16,7 +16,7 @@ use tessera_core::import::format::Format;
 use tessera_core::secret::SecretText;
 use tessera_core::user::RealmName;
 use tessera_node::{ImportJobError, Node};
-use tessera_texts::msg;
+use tessera_texts::{msg, text};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::problems::file_error;
@@ -32,9 +32,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("admin/loadtokens");
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     if !ctx.has_right("admin/import") {
-        return Err(
-            Refusal::NotAllowed("you do not have permission to import into any realm".to_owned()).into()
-        );
+        return Err(Refusal::NotAllowed(text!(import_do_not_permission_import)).into());
     }
     let Some(action) = call.params.get_owned("action") else {
         return Ok(match read_result(&call.params)? {
@@ -63,7 +61,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         Ok(reply) => Ok(reply),
         Err(ImportJobError::Run(problem)) => Err(problem.into()),
         Err(ImportJobError::Refused(refusal)) => {
-            let problem = refusal.to_string();
+            let problem = call.page_request.language.localize(&(&refusal).into());
             if action == "import"
                 && let Err(failure @ Failure::Run(_)) = call.run(RejectedRequest::new(refusal)).await
             {
@@ -102,14 +100,16 @@ impl Upload {
             .filter(|(_, content)| !content.is_empty())
             .ok_or_else(|| language.say(msg::import_choose_file_not_empty).to_owned())?;
         self.file = name;
-        let text = token_import::decode_file(&call.params, content).map_err(ReadError::into_text)?;
+        let text = token_import::decode_file(&call.params, content)
+            .map_err(|error| language.localize(&error.into_text()))?;
         let format =
             Format::find(&self.format).or_else(|| detect_format(text.expose())).ok_or_else(|| {
                 let unknown = language.say(msg::import_file_format_not_recognized);
                 unsupported_export(text.expose()).unwrap_or(unknown).to_owned()
             })?;
         format.name().clone_into(&mut self.format);
-        let mut options = token_import::options(&mut call.params, format).map_err(ReadError::into_text)?;
+        let mut options = token_import::options(&mut call.params, format)
+            .map_err(|error| language.localize(&error.into_text()))?;
         options.options.table.is_linotp = false;
         options.realm =
             Some(self.realm.as_str()).filter(|realm| !realm.is_empty()).map(RealmName::normalized);

@@ -11,65 +11,25 @@ use crate::components::form::{dropdown, text};
 const MAX_LISTED_ERRORS: usize = 50;
 
 /// Translates a parser error, falling back to English.
-fn reason(language: Language, problem: &ImportProblem) -> Html {
-    match (language, problem, german_message(problem)) {
-        // The API's message names a request parameter, so use this page's label for that option instead.
-        (Language::En, ImportProblem::UnknownOwnerWithDomain { login, realm }, _) => html! {
-            "user " (login) " not found in realm " (realm) "; try “Assign tokens, ignoring @domain”"
-        },
-        (_, ImportProblem::OtherParameters(differences), _) => html! {
-            (language.say(msg::import_token_already_exists_with)) span lang="en" { (differences) }
-        },
-        (Language::En, ImportProblem::OtherSeed, _) => {
-            html! { "the token already exists with another seed" }
-        }
-        (Language::En, ..) => html! { (problem) },
-        (.., Some(text)) => html! { (text) },
-        (.., None) => html! { span lang="en" { (problem) } },
-    }
-}
-
-fn german_message(problem: &ImportProblem) -> Option<String> {
-    let text = match problem {
+/// Describes a problem with the names of this page's fields instead of the CLI's options.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other problems name no option")]
+fn reason(language: Language, problem: &ImportProblem) -> String {
+    match problem {
         ImportProblem::UnknownOwnerWithDomain { login, realm } => {
-            return Some(format!(
-                "Benutzer {login} nicht im Realm {realm} gefunden; versuchen Sie „Token zuweisen, ohne @Domain“"
-            ));
+            say!(language, import_user_login_not_found_in, login, realm)
         }
-        ImportProblem::NoKey => "kein Schlüssel",
-        ImportProblem::NoSerial => "keine Seriennummer",
-        ImportProblem::NoSerialOrSeed => "keine Seriennummer oder kein Schlüssel",
-        ImportProblem::TooFewColumns => "weniger als sechs Spalten",
-        ImportProblem::StaticPassword => "ein statisches Passwort ist kein Token",
-        ImportProblem::InvalidOtpLength => "die Code-Länge ist keine Zahl",
-        ImportProblem::InvalidTimeStep => "der Zeitschritt ist keine Zahl",
-        ImportProblem::UnknownTokenType => "unbekannter Token-Typ; erwartet wird hotp, totp oder ocra2",
-        ImportProblem::UnknownHash => "unbekannter Hash-Algorithmus; erwartet wird sha1, sha256 oder sha512",
-        ImportProblem::SeedNotHex => "der Schlüssel besteht nicht aus Hexadezimalziffern",
-        ImportProblem::SlotOverwritten => "eine spätere Zeile überschreibt denselben Slot",
-        ImportProblem::BrokenQuotes => {
-            "ein Anführungszeichen ist nicht geschlossen oder steht mitten im Wert"
+        ImportProblem::OtherParameters(differences) => {
+            say!(language, import_token_already_exists_with_inline, differences)
         }
-        ImportProblem::OtherSeed => "das Token existiert bereits mit einem anderen Seed",
-        ImportProblem::Width { found, expected, first_line } => {
-            return Some(format!("die Zeile hat {found} Spalten, Zeile {first_line} aber {expected}"));
+        ImportProblem::OtherSeed => say!(language, import_token_already_exists_with_another_seed),
+        ImportProblem::UnknownColumn { name, fields } => {
+            say!(language, import_column_name_unknown_under, name, fields)
         }
-        ImportProblem::InvalidCounter => "der Zähler ist keine Zahl",
-        ImportProblem::NoTokens => "die Datei enthält keine Token",
-        ImportProblem::WrongFormat(name) => {
-            return Some(format!("die Datei hat offenbar das Format {name}; wählen Sie dieses Format"));
-        }
-        ImportProblem::UnknownColumn { .. }
-        | ImportProblem::MissingColumn(_)
-        | ImportProblem::NoHeader(_)
-        | ImportProblem::AmbiguousDelimiter(..)
-        | ImportProblem::OtherParameters(_)
-        | ImportProblem::OtherPin
-        | ImportProblem::Other(_) => {
-            return None;
-        }
-    };
-    Some(text.to_owned())
+        ImportProblem::MissingColumn(field) => say!(language, import_no_column_named_field, field),
+        ImportProblem::NoHeader(order) => say!(language, import_row_neither_known_header, order),
+        ImportProblem::AmbiguousDelimiter(..) => say!(language, import_delimiter_ambiguous_select_one),
+        _ => language.localize(&problem.into()),
+    }
 }
 
 pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)], unlisted: usize) -> Html {
@@ -89,20 +49,9 @@ pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)],
     }
 }
 
-/// Describes an error that concerns a whole file, with the names of [`table_fields`] instead of the CLI's options.
+/// Describes an error that concerns a whole file.
 pub(crate) fn file_error(language: Language, error: &ImportError) -> String {
-    let problem = if let ImportProblem::UnknownColumn { name, fields } = &error.problem {
-        say!(language, import_column_name_unknown_under, name, fields)
-    } else if let ImportProblem::MissingColumn(field) = &error.problem {
-        say!(language, import_no_column_named_field, field)
-    } else if let ImportProblem::NoHeader(order) = &error.problem {
-        say!(language, import_row_neither_known_header, order)
-    } else if matches!(error.problem, ImportProblem::AmbiguousDelimiter(..)) {
-        language.say(msg::import_delimiter_ambiguous_select_one).to_owned()
-    } else {
-        let german = german_message(&error.problem).filter(|_| language == Language::De);
-        german.unwrap_or_else(|| error.problem.to_string())
-    };
+    let problem = reason(language, &error.problem);
     say!(language, import_line_line_number_problem, line_number = error.line_number, problem)
 }
 

@@ -15,7 +15,7 @@ use tessera_core::decide::tokens::test_otp::{OtpTestResult, TestOtp};
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
-use tessera_texts::msg;
+use tessera_texts::{msg, text};
 
 use super::row::Settings;
 use crate::local_time::utc_seconds;
@@ -37,7 +37,7 @@ pub(crate) async fn apply(call: &Call, action: &str, serial: &str) -> Result<(),
             let request = Remove { serials: vec![serial.to_owned()], user: UserParams::default() };
             call.run_as_action("admin/remove", request).await.map(drop)
         }
-        _ => Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
+        _ => Err(Refusal::Invalid(text!(common_unknown_action_action, action)).into()),
     }
 }
 
@@ -55,7 +55,7 @@ pub(crate) async fn assign(call: &Call, serial: &str) -> Result<(), Failure> {
 }
 
 pub(super) fn invalid(problem: &str) -> Failure {
-    Refusal::Invalid(problem.to_owned()).into()
+    Refusal::Invalid(problem.into()).into()
 }
 
 pub(crate) async fn set_pin(call: &mut Call, serial: &str) -> Result<(), Failure> {

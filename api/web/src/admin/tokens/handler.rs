@@ -59,7 +59,8 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     match run_action(&mut call, &serial, &action, &back).await {
         Ok(reply) => Ok(reply),
         Err(failure) => {
-            render_page(&call, &serial, &back, Some((Dialog::parse(&action), form_problem(failure)?))).await
+            render_page(&call, &serial, &back, Some((Dialog::parse(&action), form_problem(&call, failure)?)))
+                .await
         }
     }
 }

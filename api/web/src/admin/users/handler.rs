@@ -20,7 +20,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::SearchTerm;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::{RealmName, UserEntry};
-use tessera_texts::Language;
+use tessera_texts::{Language, text};
 
 use super::access::Access;
 use super::view::{LastLogin, UserPage, UserToken};
@@ -166,7 +166,7 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
         "sign-out" => {
             call.run_as_action("admin/endsessions", EndSessions { user: selection.user }).await?;
         }
-        _ => return Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
+        _ => return Err(Refusal::Invalid(text!(common_unknown_action_action, action)).into()),
     }
     let action = if action == "enable" { "unblock" } else { action };
     Ok(Flash::new(action, &user.user).redirect_with_undo(call, page))

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use super::params::find_resolver;
 use super::store;
 use crate::context::Context;
@@ -47,8 +49,8 @@ pub(super) fn make_room(cx: &mut Context<'_>, holder: Holder) -> Result<Holder, 
         return Ok(holder);
     }
     let (group, former) = look_up(cx, resolver, id.as_ref().unwrap_or(group))?;
-    let found = Holder::of_group(&group)
-        .ok_or_else(|| Refusal::invalid("group", "its ID cannot be used in a role"))?;
+    let found =
+        Holder::of_group(&group).ok_or_else(|| Refusal::invalid("group", text!(error_id_cannot_used_in)))?;
     for name in former.iter().filter(|name| **name != found) {
         store::remove(cx, name)?;
     }
@@ -70,11 +72,7 @@ pub(super) fn names_of(cx: &mut Context<'_>, resolver: &str, name: &str) -> Resu
             }
         });
         let choices = choices.collect::<Vec<_>>().join(" or ");
-        return Err(Refusal::invalid(
-            "group",
-            format!("several groups called {name} have a role; use {choices}"),
-        )
-        .into());
+        return Err(Refusal::invalid("group", text!(error_several_groups_called_name, name, choices)).into());
     }
     if named.is_empty() && !listed(cx, resolver, |_, id| id.is_some()).is_empty() {
         return look_up(cx, resolver, name).map(|(_, holders)| holders);

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use tessera_texts::{Text, text};
+
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::{UserLookup, user_by_login};
@@ -38,20 +40,22 @@ impl RoleParams {
     pub(super) fn parse(&self, configuration: &Configuration) -> Result<(Role, Vec<RealmName>), Refusal> {
         let name = required(self.name.as_deref(), "role")?.trim();
         let role = Role::ASSIGNABLE.into_iter().find(|role| role.name().eq_ignore_ascii_case(name));
-        let role = role
-            .ok_or_else(|| Refusal::invalid("role", "expected owner, administrator, helpdesk or auditor"))?;
+        let role =
+            role.ok_or_else(|| Refusal::invalid("role", text!(error_expected_owner_administrator_helpdesk)))?;
         let Some(lists) = &self.realms else { return Ok((role, Vec::new())) };
         let names = lists.iter().flat_map(|list| list.split(',')).map(str::trim);
         let names: Vec<&str> = names.filter(|name| !name.is_empty()).collect();
-        let invalid = |problem: &str| Refusal::invalid("realms", problem);
+        let invalid = |problem: Text| Refusal::invalid("realms", problem);
         match names.as_slice() {
             ["*"] => return Ok((role, Vec::new())),
-            [] => return Err(invalid("name at least one realm, or * for all")),
-            _ if role == Role::Owner => return Err(invalid("an Owner cannot be limited to realms")),
+            [] => return Err(invalid(text!(error_name_at_least_one))),
+            _ if role == Role::Owner => return Err(invalid(text!(error_owner_cannot_limited_realms))),
             _ => {}
         }
         let find = |name| {
-            configuration.find_realm(name).ok_or_else(|| invalid(&format!("realm {name:.64} not found")))
+            configuration
+                .find_realm(name)
+                .ok_or_else(|| invalid(text!(realm_realm_name_not_found, name = format!("{name:.64}"))))
         };
         let realms: BTreeSet<RealmName> = names.into_iter().map(find).collect::<Result<_, _>>()?;
         Ok((role, realms.into_iter().collect()))
@@ -77,7 +81,7 @@ fn read_name(parameter: &str, value: Option<&str>) -> Result<Option<String>, Ref
     if name.len() > NAME_BYTES_MAX || name.contains(char::is_control) {
         return Err(Refusal::invalid(
             parameter,
-            format!("must be one line of at most {NAME_BYTES_MAX} bytes"),
+            text!(error_must_one_line_at, name_bytes_max = NAME_BYTES_MAX),
         ));
     }
     Ok((!name.is_empty()).then(|| name.to_owned()))
@@ -102,7 +106,7 @@ impl HolderParams {
             }
             (None, Some(_), None, None) => Err(Refusal::MissingParameter("resolver")),
             (None, None, Some(name), None) => Ok(Holder::ApiKey(name)),
-            _ => Err(Refusal::Invalid("specify exactly one user, group or API key".to_owned())),
+            _ => Err(Refusal::Invalid(text!(error_specify_exactly_one_user))),
         }
     }
 
@@ -127,14 +131,20 @@ impl HolderParams {
                     }
                     UserLookup::Absent => false,
                     UserLookup::Unavailable(_) => {
-                        return Err(
-                            Refusal::Unavailable(format!("resolver {resolver} is unavailable")).into()
-                        );
+                        return Err(Refusal::Unavailable(text!(
+                            error_resolver_resolver_unavailable,
+                            resolver
+                        ))
+                        .into());
                     }
                 }
             }
         };
-        if exists { Ok((holder, user)) } else { Err(Refusal::NotFound(format!("{holder} not found")).into()) }
+        if exists {
+            Ok((holder, user))
+        } else {
+            Err(Refusal::NotFound(text!(error_holder_not_found, holder)).into())
+        }
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use super::params::find_resolver;
 use super::{bindings, groups, store};
 use crate::context::Context;
@@ -28,7 +30,7 @@ fn listed_names(policies: &PolicySet, resolver: &str, user: &UserEntry) -> BTree
 }
 
 fn unavailable(holder: &Holder) -> Stop {
-    Refusal::Unavailable(format!("resolver {} is unavailable", holder.resolver())).into()
+    Refusal::Unavailable(text!(error_resolver_resolver_unavailable, resolver = holder.resolver())).into()
 }
 
 /// Returns the names under which a holder's roles are listed. A listed name is not looked up, so that its role can be
@@ -79,10 +81,7 @@ pub(super) fn make_room(cx: &mut Context<'_>, holder: &Holder, user: &UserEntry)
         let moved =
             Assignment { holder: Holder::User { resolver: resolver.to_owned(), login }, role: role.role };
         if policies.for_holder(&moved.holder).next().is_some() && !own_names.contains(&moved.holder) {
-            let problem = format!(
-                "the role listed for this login belongs to {}; assign their role first",
-                moved.holder
-            );
+            let problem = text!(error_role_listed_for_login, holder = moved.holder);
             return Err(Refusal::Conflict(problem).into());
         }
         for policy in policies.iter().filter(|policy| policy.role.as_ref() == Some(role)) {

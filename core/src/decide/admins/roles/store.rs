@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::bindings;
 use crate::context::Context;
 use crate::decide::rights::escalation::pending_policies;
@@ -177,8 +179,6 @@ fn check_lockout(cx: &mut Context<'_>, changed: &Holder) -> Result<(), Stop> {
             return Ok(());
         }
     }
-    let problem = format!(
-        "'{changed_login}' is the last local Owner; give another local administrator that role first"
-    );
+    let problem = text!(error_changed_login_last_local, changed_login);
     Err(Refusal::Conflict(problem).into())
 }

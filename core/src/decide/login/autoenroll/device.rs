@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use tessera_texts::text;
+
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
@@ -66,11 +68,7 @@ pub(super) fn begin(
     let link = create_link(cx, user, serial.clone(), LINK_LIFETIME_HOURS)?.link;
     let verdict = issue_challenge(cx, auth, serial.clone(), LINK_SENT_PROMPT, Vec::new())?;
     for challenged in verdict.challenges() {
-        let missing = || {
-            Refusal::Conflict(
-                "failed to send the link: missing email provider or user email address".to_owned(),
-            )
-        };
+        let missing = || Refusal::Conflict(text!(error_failed_send_link_missing));
         let challenge = (&serial, &challenged.transaction_id);
         let email =
             compose_link_email(cx, MailKind::Invitation, user, challenge, &link, LINK_LIFETIME_HOURS)?

@@ -129,7 +129,7 @@ impl<'a> SimulatedLogin<'a> {
         if let Some(LoginClient::Application(found)) = &self.client
             && let Err(problem) = found.check_reachable(self.configuration.oidc_issuer())
         {
-            let outcome = Refusal::Conflict(problem.to_owned()).into();
+            let outcome = Refusal::Conflict(problem.into()).into();
             return Ok(Report { outcome, user, application, tokens, recipient_problems, rules });
         }
         for serial in serials {

@@ -59,9 +59,8 @@ pub(crate) fn find_service_account(
     let (mut first, mut matching) = (None, Vec::new());
     for url in urls.split_whitespace() {
         let Some((name, sealed)) = service_account(url) else { continue };
-        let password = decrypt_secret(cx, &sealed, "the service account")?.ok_or_else(|| {
-            Refusal::Unavailable("failed to decrypt the secret in forward_server".to_owned())
-        })?;
+        let password = decrypt_secret(cx, &sealed, "the service account")?
+            .ok_or_else(|| Refusal::Unavailable("failed to decrypt the secret in forward_server".into()))?;
         let account = ServiceAccount { name, password };
         if *first.get_or_insert_with(|| account.clone()) == account {
             matching.push(url);

@@ -101,13 +101,13 @@ impl Request for Refill {
         let serial = &self.serial;
         application::identify(cx, None);
         if !application::admits_client(cx) {
-            return Err(Refusal::Denied("this client may not log users in".to_owned()).into());
+            return Err(Refusal::Denied("this client may not log users in".into()).into());
         }
         let Some(token) = cx.view.token(serial).filter(|token| self.matches_refill_token(cx, token)) else {
             return self.forward(cx);
         };
         UsedToken::record(cx, serial, token.token_type);
-        let unknown = || Refusal::NotFound("the owner of the token cannot be found".to_owned());
+        let unknown = || Refusal::NotFound("the owner of the token cannot be found".into());
         let owner = match resolve_owner(cx, &token)? {
             Some(owner) => owner,
             None if cx.resolver_unavailable => return Err(unknown().into()),
@@ -124,7 +124,7 @@ impl Request for Refill {
             return Ok(Some(passkey_credentials(&token)));
         }
         let used = consumed_code_position(cx, (serial, &token), self.pass.expose(), OFFLINE_CODE_COUNT)?;
-        let used = used.ok_or_else(|| Refusal::Denied(FailureReason::WrongOtp.sentence().to_owned()))?;
+        let used = used.ok_or_else(|| Refusal::Denied(FailureReason::WrongOtp.sentence().into()))?;
         issue_codes(cx, (serial, &token), self.pass.expose(), used, grant).map(Some)
     }
 }
@@ -149,7 +149,7 @@ fn grant_to_owner(
     cx.audit.success = false;
     match cx.login.failure {
         Some(reason) if reason.is_outage() || reason == FailureReason::SourceBlocked => {
-            Err(Refusal::Unavailable(reason.sentence().to_owned()).into())
+            Err(Refusal::Unavailable(reason.sentence().into()).into())
         }
         _ => Ok(outcome.verdict.grant().map(|grant| (owner.clone(), grant))),
     }
@@ -178,7 +178,7 @@ impl Refill {
                 .map(|reply| OfflineCredentials { relayed: Some(reply), ..OfflineCredentials::default() }));
         }
         if cx.resolver_unavailable {
-            return Err(Refusal::Unavailable(FailureReason::ResolverUnavailable.sentence().to_owned()).into());
+            return Err(Refusal::Unavailable(FailureReason::ResolverUnavailable.sentence().into()).into());
         }
         cx.record_failure_reason(FailureReason::RefillTokenUnknown);
         Ok(None)
@@ -272,7 +272,9 @@ fn generate_offline_codes(
         (cx.view.configuration(), UsageV1 { next_counter: from, ..UsageV1::default() });
     let attempt = Attempt::standalone((serial, token, &usage), "", &cx.facts, &configuration.settings);
     let Ok(UpcomingOtps::Counters(codes)) = token.token_type.rules().upcoming_otps(&attempt, count) else {
-        return Err(Refusal::Internal(format!("failed to compute the codes for token {serial}")).into());
+        return Err(
+            Refusal::Internal(format!("failed to compute the codes for token {serial}").into()).into()
+        );
     };
     Ok(codes)
 }

@@ -78,7 +78,7 @@ pub(super) fn named_or_owner(
         return Ok(params.clone());
     }
     let owner = resolve_owner(cx, token)?.ok_or_else(|| match cx.resolver_unavailable {
-        true => Refusal::Unavailable("the resolver is unavailable".to_owned()),
+        true => Refusal::Unavailable("the resolver is unavailable".into()),
         false => Refusal::MissingParameter("user"),
     })?;
     let realm = cx.login_rules().realm.as_ref().unwrap_or(&owner.realm);

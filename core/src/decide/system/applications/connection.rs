@@ -1,5 +1,7 @@
 //! Changes to an application's connection: its RADIUS clients, addresses and first key.
 
+use tessera_texts::{Label, msg, text};
+
 use super::oidc::NOT_FOR_OIDC;
 use super::{LINOTP_NETWORKS_MAX, SetApplication, conflict, keys, put};
 use crate::context::{Context, Request as _};
@@ -10,7 +12,7 @@ use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key};
 use crate::secret::SecretText;
 use crate::user::{ApplicationName, RadiusClientName};
 
-pub(super) const RADIUS_ONLY: &str = "applies only to applications of type radius";
+pub(super) const RADIUS_ONLY: Label = msg::error_applies_only_applications_type;
 
 impl SetApplication {
     /// Updates the connection, and returns the secret or key if one was generated.
@@ -36,15 +38,14 @@ impl SetApplication {
         self.set_networks(record)?;
         match (&self.secret, is_new) {
             (Some(key), false) if !keys::contains(&record.connection, key) => {
-                Err(Refusal::invalid("secret", "cannot replace a key; add a key, then revoke the old one")
-                    .into())
+                Err(Refusal::invalid("secret", text!(error_cannot_replace_key_add)).into())
             }
             (_, false)
                 if self.first_factor == Some(FirstFactor::Application)
                     && record.connection.keys.is_empty() =>
             {
-                let problem = "an application that checks the first factor itself needs a key; add one first";
-                Err(conflict("first_factor", problem.to_owned()).into())
+                let problem = text!(error_application_checks_first_factor);
+                Err(conflict("first_factor", problem).into())
             }
             (_, false) => Ok(None),
             (None, true) if record.is_reachable() => Ok(None),
@@ -57,7 +58,7 @@ impl SetApplication {
             None => {}
             Some("") => record.connection.networks.clear(),
             Some(_) if record.kind == ApplicationKind::Radius => {
-                return Err(Refusal::invalid("addresses", "belong to the application's RADIUS clients"));
+                return Err(Refusal::invalid("addresses", text!(error_belong_applications_radius_clients)));
             }
             Some(_) if record.kind == ApplicationKind::Oidc => {
                 return Err(Refusal::invalid("address", NOT_FOR_OIDC));
@@ -113,13 +114,12 @@ impl SetApplication {
             _ if !changes_client => return Ok(None),
             [only] => only.clone(),
             _ => {
-                let problem =
-                    format!("application {name} has several RADIUS clients; change them one by one");
+                let problem = text!(error_application_name_several_radius, name);
                 return Err(conflict("address", problem).into());
             }
         };
         if clients.is_empty() && find_radius_client(&cx.view.configuration(), name.as_str()).is_ok() {
-            let problem = format!("RADIUS client {name} already exists; adopt it, or choose another name");
+            let problem = text!(error_radius_client_name_already_exists, name);
             return Err(conflict("name", problem).into());
         }
         let request = SetRadiusClient {

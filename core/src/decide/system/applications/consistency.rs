@@ -4,6 +4,7 @@
 //! clients, and let a file move a connection from one application to another.
 
 use ipnet::IpNet;
+use tessera_texts::text;
 
 use super::{APPLICATIONS_MAX, conflict};
 use crate::configuration::Configuration;
@@ -28,7 +29,11 @@ pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let counted =
         after.applications.values().filter(|one| !(one.record.is_linotp() && one.record.is_radius()));
     if counted.count() > APPLICATIONS_MAX {
-        return Err(Refusal::Conflict(format!("at most {APPLICATIONS_MAX} applications are allowed")).into());
+        return Err(Refusal::Conflict(text!(
+            error_at_most_applications_max,
+            applications_max = APPLICATIONS_MAX
+        ))
+        .into());
     }
     for application in after.applications.values() {
         check_references(&after, application)?;
@@ -53,12 +58,14 @@ fn check_references(
     Application { name, record, .. }: &Application,
 ) -> Result<(), Refusal> {
     if !record.is_linotp() && !after.realms.contains_key(&record.realm) {
-        return Err(Refusal::Conflict(format!("realm {} is still used by application {name}", record.realm)));
+        return Err(Refusal::Conflict(text!(error_realm_realm_still_used, realm = record.realm, name)));
     }
     match record.all_groups().find(|group| !after.resolvers.contains_key(&group.resolver)) {
-        Some(group) => Err(Refusal::Conflict(format!(
-            "application {name} needs resolver {} for its group {}",
-            group.resolver, group.name
+        Some(group) => Err(Refusal::Conflict(text!(
+            error_application_name_needs_resolver,
+            name,
+            resolver = group.resolver,
+            group = group.name
         ))),
         None => Ok(()),
     }
@@ -67,16 +74,13 @@ fn check_references(
 fn check_distinct(application: &Application, other: &Application) -> Result<(), Refusal> {
     let (ours, theirs, name) = (&application.record.connection, &other.record.connection, &other.name);
     if application.name.as_str().eq_ignore_ascii_case(name.as_str()) {
-        return Err(conflict("name", format!("application {name} already exists")));
+        return Err(conflict("name", text!(error_application_name_already_exists, name)));
     }
     if let Some(client) = ours.radius_clients.iter().find(|client| theirs.radius_clients.contains(client)) {
-        return Err(conflict(
-            "radius_clients",
-            format!("RADIUS client {client} belongs to application {name}"),
-        ));
+        return Err(conflict("radius_clients", text!(error_radius_client_client_belongs, client, name)));
     }
     if ours.keys.iter().any(|key| theirs.keys.iter().any(|other| other.hash == key.hash)) {
-        return Err(conflict("secret", format!("application {name} already has this key")));
+        return Err(conflict("secret", text!(error_application_name_already_key, name)));
     }
     let ambiguous = match (application.record.is_linotp(), other.record.is_linotp()) {
         (false, false) => overlap(&application.networks, &other.networks),
@@ -85,7 +89,7 @@ fn check_distinct(application: &Application, other: &Application) -> Result<(), 
     };
     match ambiguous.map(format_network) {
         Some(network) => {
-            Err(conflict("address", format!("{network} overlaps an address of application {name}")))
+            Err(conflict("address", text!(error_network_overlaps_address_application, network, name)))
         }
         None => Ok(()),
     }
@@ -99,10 +103,7 @@ fn check_callers(keyring: &Keyring, after: &Configuration, application: &Applica
         let client =
             find_radius_client(after, client.as_str()).map_err(|error| error.about("radius_clients"))?;
         if is_trusted && client.record.allows_unsigned && client.certificate().is_none() {
-            let problem = format!(
-                "application {name} checks the first factor itself, so its RADIUS clients must send a \
-                 Message-Authenticator"
-            );
+            let problem = text!(error_application_name_checks_first, name);
             return Err(conflict("first_factor", problem));
         }
         // The sender chooses the NAS-Identifier, so it does not keep two clients apart.
@@ -115,10 +116,11 @@ fn check_callers(keyring: &Keyring, after: &Configuration, application: &Applica
         if let Some(twin) =
             after.radius_clients.iter().find(is_twin).filter(|_| !application.record.is_linotp())
         {
-            return Err(Refusal::Conflict(format!(
-                "RADIUS client {} of application {name} could pose as client {}; give them different \
-                 addresses, secrets or certificates",
-                client.name, twin.name
+            return Err(Refusal::Conflict(text!(
+                error_radius_client_client_application,
+                client = client.name,
+                name,
+                twin = twin.name
             )));
         }
     }

@@ -1,6 +1,7 @@
 //! Application keys. A rotation adds a second key, and revokes the first once every caller has the new one.
 
 use data_encoding::HEXLOWER;
+use tessera_texts::text;
 
 use super::{conflict, find_application, put};
 use crate::configuration::application::{generate_key, hash_key};
@@ -58,12 +59,12 @@ impl Request for RevokeApplicationKey {
     fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
         change_keys(cx, &self.name, |cx, ConnectionV1 { keys, .. }| {
             if let (None, [only]) = (&self.id, keys.as_slice()) {
-                let problem = format!("key {} is the only one; give its ID to revoke it", key_id(only));
+                let problem = text!(error_key_only_only_one, only = key_id(only));
                 return Err(Refusal::Conflict(problem).about("id"));
             }
             let position = keys.iter().position(|key| self.id.as_ref().is_none_or(|id| *id == key_id(key)));
             let position =
-                position.ok_or_else(|| Refusal::NotFound("key not found".to_owned()).about("id"))?;
+                position.ok_or_else(|| Refusal::NotFound(text!(error_key_not_found)).about("id"))?;
             let id = key_id(&keys.remove(position));
             cx.note(&format!("key {id} revoked"));
             Ok(id)
@@ -79,7 +80,7 @@ fn change_keys<T>(
     let application = find_application(&cx.view.configuration(), name)?;
     let mut record = ApplicationV1::clone(&application.record);
     if record.is_radius() {
-        let problem = format!("application {name} has no keys; change its shared secret instead");
+        let problem = text!(error_application_name_no_keys, name);
         return Err(Refusal::Conflict(problem).into());
     }
     cx.note(application.name.as_str());
@@ -101,26 +102,19 @@ pub(super) fn add(
     supplied: Option<&SecretText>,
 ) -> Result<AddedKey, Refusal> {
     if connection.is_public() {
-        return Err(Refusal::Conflict(
-            "a public client has no secret; make it confidential first".to_owned(),
-        ));
+        return Err(Refusal::Conflict(text!(error_public_client_no_secret)));
     }
     if connection.keys.len() >= KEYS_MAX {
-        return Err(Refusal::Conflict(format!(
-            "the application already has {KEYS_MAX} keys; revoke one first"
-        )));
+        return Err(Refusal::Conflict(text!(error_application_already_keys_max, keys_max = KEYS_MAX)));
     }
     let key = supplied.cloned().unwrap_or_else(|| generate_key(&cx.random.bytes()));
     let text = key.expose();
     if !KEY_BYTES.contains(&text.len()) || !text.bytes().all(|byte| byte.is_ascii_graphic()) {
         let (min, max) = KEY_BYTES.into_inner();
-        return Err(Refusal::invalid(
-            "secret",
-            format!("must be {min} to {max} ASCII characters, without spaces"),
-        ));
+        return Err(Refusal::invalid("secret", text!(error_must_min_max_ascii, min, max)));
     }
     if contains(connection, &key) {
-        return Err(conflict("secret", "the application already has this key".to_owned()));
+        return Err(conflict("secret", text!(error_application_already_key)));
     }
     let stored = ApplicationKeyV1 { hash: hash_key(text), created_at: cx.facts.now };
     let id = key_id(&stored);

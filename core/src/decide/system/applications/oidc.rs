@@ -2,6 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use tessera_texts::{Label, msg, text};
+
 use super::conflict;
 use super::consistency::pending_configuration;
 use crate::configuration::web_url;
@@ -9,8 +11,8 @@ use crate::context::Context;
 use crate::decision::Refusal;
 use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, OidcOptionsV1, SigningAlgorithm};
 
-pub(super) const NOT_FOR_OIDC: &str = "does not apply to applications of type oidc";
-pub(super) const OIDC_ONLY: &str = "applies only to applications of type oidc";
+pub(super) const NOT_FOR_OIDC: Label = msg::error_does_not_apply_applications;
+pub(super) const OIDC_ONLY: Label = msg::error_applies_only_applications_type_oidc;
 const TOKEN_SECONDS: RangeInclusive<u64> = 10..=86_400;
 const URIS_MAX: usize = 32;
 const URI_BYTES_MAX: usize = 512;
@@ -34,7 +36,7 @@ impl OidcChange {
             return self.check_unused();
         }
         if record.first_factor != FirstFactor::Password {
-            return Err(Refusal::invalid("first_factor", "must be password for an application of type oidc"));
+            return Err(Refusal::invalid("first_factor", text!(error_must_password_for_application)));
         }
         if record.grace_until.is_some() {
             return Err(Refusal::invalid("grace_until", NOT_FOR_OIDC));
@@ -44,8 +46,8 @@ impl OidcChange {
         }
         // Two steps, so that no stray flag, stale file or rollback can waive a secret that is in use.
         if self.is_public == Some(true) && !record.connection.keys.is_empty() {
-            let problem = "a public client has no secret; revoke the application's keys first";
-            return Err(conflict("public", problem.to_owned()));
+            let problem = text!(error_public_client_no_secret_revoke);
+            return Err(conflict("public", problem));
         }
         let client = record.connection.oidc.get_or_insert_default();
         let is_new = client.redirect_uris.is_empty();
@@ -69,7 +71,7 @@ impl OidcChange {
             check_uris(parameter, stored, client.is_public)?;
         }
         if client.redirect_uris.is_empty() {
-            return Err(Refusal::invalid("redirect_uris", "at least one is required"));
+            return Err(Refusal::invalid("redirect_uris", text!(error_at_least_one_required)));
         }
         if let Some(issuer) = pending_configuration(cx).oidc_issuer() {
             client.issuer = Some(issuer.into());
@@ -81,7 +83,11 @@ impl OidcChange {
         options.has_refresh_tokens = self.has_refresh_tokens.unwrap_or(options.has_refresh_tokens);
         if let Some(seconds) = self.token_seconds {
             if !TOKEN_SECONDS.contains(&seconds) {
-                let problem = format!("must be {} to {} seconds", TOKEN_SECONDS.start(), TOKEN_SECONDS.end());
+                let problem = text!(
+                    error_must_start_end_seconds,
+                    start = TOKEN_SECONDS.start(),
+                    end = TOKEN_SECONDS.end()
+                );
                 return Err(Refusal::invalid("token_lifetime", problem));
             }
             options.token_seconds = u32::try_from(seconds)
@@ -112,12 +118,14 @@ impl OidcChange {
 
 fn check_uris(parameter: &str, uris: &[Box<str>], is_public: bool) -> Result<(), Refusal> {
     if uris.len() > URIS_MAX || uris.iter().any(|uri| uri.len() > URI_BYTES_MAX) {
-        let problem = format!("at most {URIS_MAX} URLs of up to {URI_BYTES_MAX} bytes are allowed");
+        let problem = text!(error_at_most_uris_max, uris_max = URIS_MAX, uri_bytes_max = URI_BYTES_MAX);
         return Err(Refusal::invalid(parameter, problem));
     }
     let check = if is_public { web_url::check_for_app } else { web_url::check };
     // The URL itself may contain a password.
     uris.iter().zip(1..).try_for_each(|(uri, position): (_, usize)| {
-        check(uri).map_err(|problem| Refusal::invalid(parameter, format!("URL {position} {problem}")))
+        check(uri).map_err(|problem| {
+            Refusal::invalid(parameter, text!(error_url_position_problem, position, problem))
+        })
     })
 }

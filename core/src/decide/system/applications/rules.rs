@@ -1,6 +1,7 @@
 //! Validates who may log in at an application, and how.
 
 use serde::Deserialize;
+use tessera_texts::text;
 
 use super::connection::RADIUS_ONLY;
 use super::oidc::OIDC_ONLY;
@@ -47,7 +48,7 @@ pub fn parse_methods(text: &str) -> Result<Vec<TokenType>, Refusal> {
     let find = |name: &str| {
         let found =
             if name.eq_ignore_ascii_case("hotp") { Some(TokenType::Hmac) } else { TokenType::find(name) };
-        found.ok_or_else(|| Refusal::invalid("methods", format!("unknown token type '{name}'")))
+        found.ok_or_else(|| Refusal::invalid("methods", text!(error_unknown_token_type_name, name)))
     };
     text.split(',').flat_map(str::split_whitespace).map(find).collect()
 }
@@ -64,7 +65,7 @@ pub fn parse_last_day(text: &str) -> Result<Option<UnixMillis>, Refusal> {
         }
         _ => None,
     };
-    end.map(Some).ok_or_else(|| Refusal::invalid("grace_until", "expected a date as YYYY-MM-DD"))
+    end.map(Some).ok_or_else(|| Refusal::invalid("grace_until", text!(error_expected_date_as_yyyy)))
 }
 
 #[must_use]
@@ -79,9 +80,7 @@ impl SetApplication {
         stored: Option<&ApplicationV1>,
     ) -> Result<ApplicationV1, Stop> {
         if self.kind.zip(stored).is_some_and(|(kind, stored)| kind != stored.kind) {
-            return Err(
-                conflict("type", "cannot be changed; add another application instead".to_owned()).into()
-            );
+            return Err(conflict("type", text!(error_cannot_changed_add_another)).into());
         }
         if stored.map(|stored| stored.kind).or(self.kind) == Some(ApplicationKind::Linotp) {
             return Ok(self.linotp_record(stored)?);
@@ -106,7 +105,7 @@ impl SetApplication {
         }
         record.grace_until = self.grace_until.unwrap_or(record.grace_until);
         if record.grace_until > Some(cx.facts.now.plus_seconds((GRACE_DAYS_MAX + 1) * DAY_SECONDS)) {
-            return Err(Refusal::invalid("grace_until", "must be within a year").into());
+            return Err(Refusal::invalid("grace_until", text!(error_must_within_year)).into());
         }
         let is_same_realm = stored.is_some_and(|stored| stored.realm == record.realm);
         // Once a resolver has left the realm, a name means the realm's group, and replies must not stay behind.
@@ -142,9 +141,11 @@ impl SetApplication {
             (Some(None) | None, _) => {}
         }
         if let Some(group) = record.all_groups().find(|group| !is_usable(group)) {
-            let problem = format!(
-                "group {} of resolver {} is not in realm {}; set the groups, and any replies or claimed groups, together",
-                group.name, group.resolver, record.realm
+            let problem = text!(
+                error_group_name_resolver_resolver,
+                name = group.name,
+                resolver = group.resolver,
+                realm = record.realm
             );
             return Err(Refusal::invalid("groups", problem).into());
         }
@@ -165,7 +166,7 @@ impl SetApplication {
             ("claim_groups", self.claimed_groups.iter().flatten().any(|all| !all.is_empty())),
         ];
         if let Some((name, _)) = rules.into_iter().find(|(_, is_set)| *is_set) {
-            return Err(Refusal::invalid(name, "does not apply to type linotp, which follows the policies"));
+            return Err(Refusal::invalid(name, text!(error_does_not_apply_type)));
         }
         let record = stored.cloned().unwrap_or_else(|| ApplicationV1::linotp(ConnectionV1::default()));
         Ok(ApplicationV1 { enabled: self.enabled.unwrap_or(record.enabled), ..record })
@@ -204,7 +205,7 @@ impl SetApplication {
             .or_else(|| configuration.settings.default_realm())
             .ok_or(Refusal::MissingParameter("realm"))?;
         if realm.as_str() == ADMIN_REALM {
-            return Err(Refusal::invalid("realm", "the admin realm cannot have applications"));
+            return Err(Refusal::invalid("realm", text!(error_admin_realm_cannot_applications)));
         }
         known_realm(configuration, realm)
     }
@@ -213,14 +214,14 @@ impl SetApplication {
 fn one_line(name: &'static str, text: &str, chars_max: usize) -> Result<Box<str>, Refusal> {
     let text = text.trim();
     if text.chars().count() > chars_max || text.contains(char::is_control) {
-        return Err(Refusal::invalid(name, format!("must be one line of at most {chars_max} characters")));
+        return Err(Refusal::invalid(name, text!(error_must_one_line_at_most, chars_max)));
     }
     Ok(text.into())
 }
 
 fn checked_methods(kind: ApplicationKind, methods: &[TokenType]) -> Result<Option<Vec<TokenType>>, Refusal> {
     if let Some(method) = methods.iter().find(|method| !kind.can_carry(**method)) {
-        let problem = format!("an application of type {} cannot use {}", kind.name(), method.name());
+        let problem = text!(error_application_type_name_cannot, name = kind.name(), method = method.name());
         return Err(Refusal::invalid("methods", problem));
     }
     Ok((!methods.is_empty()).then(|| distinct(methods.to_vec())))
@@ -244,7 +245,7 @@ fn is_in_realm(configuration: &Configuration, realm: &RealmName, group: &GroupV1
 
 fn check_size(parameter: &str, size: usize, max: usize, unit: &str) -> Result<(), Refusal> {
     if size > max {
-        Err(Refusal::invalid(parameter, format!("at most {max} {unit} are allowed")))
+        Err(Refusal::invalid(parameter, text!(error_at_most_max_unit, max, unit)))
     } else {
         Ok(())
     }
@@ -286,9 +287,7 @@ impl GroupFinder<'_> {
             let attributes = attributes.trim();
             check_size("replies", attributes.len(), TEXT_BYTES_MAX, "bytes in an entry")?;
             if attributes.is_empty() || attributes.contains(char::is_control) {
-                return Err(
-                    Refusal::invalid("replies", "expected one line of attributes in each entry").into()
-                );
+                return Err(Refusal::invalid("replies", text!(error_expected_one_line_attributes)).into());
             }
             RadiusReply::parse(attributes)
                 .map_err(|expected| Refusal::invalid("replies", format!("expected {expected}")))?;

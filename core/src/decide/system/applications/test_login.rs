@@ -1,5 +1,7 @@
 //! An administrator's test login at an application.
 
+use tessera_texts::text;
+
 use super::find_application;
 use crate::configuration::application::LoginClient;
 use crate::context::{Context, Request};
@@ -41,7 +43,7 @@ impl Request for TestApplication {
         if application.record.is_radius() {
             let Some(client) = application.record.connection.radius_clients.first() else {
                 return Err(
-                    Refusal::Conflict(format!("application {} has no RADIUS client", self.name)).into()
+                    Refusal::Conflict(text!(error_application_name_no_radius, name = self.name)).into()
                 );
             };
             let login = RadiusLogin {
@@ -56,7 +58,7 @@ impl Request for TestApplication {
         if application.oidc().is_some() {
             application
                 .check_reachable(cx.view.configuration().oidc_issuer())
-                .map_err(|problem| Refusal::Conflict(problem.to_owned()))?;
+                .map_err(|problem| Refusal::Conflict(problem.into()))?;
         }
         let source = application.http_entry_point().into();
         let address = application.sample_address().map(|address| address.to_string());
@@ -70,9 +72,8 @@ impl Request for TestApplication {
             ..Check::default()
         };
         if check.source.entry == EntryPoint::Oidc && forwards_whole_input(cx, &check)? {
-            let problem = "this test cannot tell, because another server checks the user's code; sign in to the \
-                application with a browser instead";
-            return Err(Refusal::Conflict(problem.to_owned()).into());
+            let problem = text!(error_test_cannot_tell_because);
+            return Err(Refusal::Conflict(problem).into());
         }
         let verdict = Verdict { wait: None, ..check.decide(cx)? };
         Ok((verdict, cx.audit.action_detail.to_string()))

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::write_access::writers;
 use super::{PolicyWriter, SetPolicy};
 use crate::context::{Context, Request};
@@ -82,10 +84,7 @@ fn check_lockout(cx: &mut Context<'_>, writer: &PolicyWriter) -> Result<(), Stop
     }
     let admin_names =
         if before.unrestricted { "every administrator".to_owned() } else { before.names().join(", ") };
-    Err(Refusal::Conflict(format!(
-        "no administrator would be able to change policies; currently allowed: {admin_names}"
-    ))
-    .into())
+    Err(Refusal::Conflict(text!(error_no_administrator_would_able, admin_names)).into())
 }
 
 #[cfg(test)]

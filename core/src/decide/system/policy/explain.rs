@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::query::{SubjectUser, identity, parse_scope};
 use super::rename_legacy_actions;
 use crate::context::{Context, Request};
@@ -46,10 +48,10 @@ pub struct PolicyExplanation {
 
 /// Parses draft policies into their stored form.
 fn parse_drafts(file: &str) -> Result<PolicyChanges, Refusal> {
-    let policies = import_export::import(file).map_err(|error| Refusal::Invalid(error.to_string()))?;
+    let policies = import_export::import(file).map_err(|error| Refusal::Invalid((&error).into()))?;
     let compile = |(name, record): (String, _)| {
-        let record =
-            normalize_policy(record).map_err(|error| Refusal::Invalid(format!("policy {name}: {error}")))?;
+        let record = normalize_policy(record)
+            .map_err(|error| Refusal::Invalid(text!(error_policy_name_error, name, error)))?;
         let name = PolicyName::from(name.as_str());
         Ok((name.clone(), Some(Arc::new(Policy::compile(name, Arc::new(rename_legacy_actions(record)))))))
     };

@@ -1,5 +1,7 @@
 //! Collects all validation errors in a policy, by field. `setPolicy` reports only the first.
 
+use tessera_texts::{Text, text};
+
 use super::names::resolve_names;
 use super::unknown_names::unknown_names;
 use super::{NAME_BYTES_MAX, has_new_actions, is_valid_name};
@@ -29,7 +31,7 @@ pub enum PolicyField {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PolicyFieldError {
     pub field: PolicyField,
-    pub reason: String,
+    pub reason: Text,
 }
 
 /// Like [`validate_policy`], after looking up the names of groups and RADIUS clients.
@@ -62,36 +64,35 @@ fn validate_policy(
 ) -> (PolicyV1, Vec<PolicyFieldError>) {
     let stored = configuration.policies.get(name);
     let mut problems = Vec::new();
-    let mut report =
-        |text: PolicyField, reason: String| problems.push(PolicyFieldError { field: text, reason });
+    let mut report = |field: PolicyField, reason: Text| problems.push(PolicyFieldError { field, reason });
     if !is_valid_name(name.as_str()) || name.as_str().is_empty() {
-        report(PolicyField::Name, format!("must be 1 to {NAME_BYTES_MAX} letters, digits or '_'"));
+        report(PolicyField::Name, text!(error_must_1_name_bytes, name_bytes_max = NAME_BYTES_MAX));
     } else if is_new && stored.is_some() {
-        report(PolicyField::Name, "a policy with this name already exists".to_owned());
+        report(PolicyField::Name, text!(error_policy_with_name_already));
     }
     match normalize_active(&record.active) {
         Ok(active) => record.active = active.into(),
-        Err(error) => report(PolicyField::Active, error.to_string()),
+        Err(error) => report(PolicyField::Active, error.to_string().into()),
     }
     match time::normalize(&record.time) {
         Ok(time) => record.time = time.into(),
-        Err(error) => report(PolicyField::Time, error.to_string()),
+        Err(error) => report(PolicyField::Time, (&error).into()),
     }
     let policy = Policy::compile(name.clone(), record.clone().into());
     for cause in policy.errors() {
         match cause {
-            ColumnError::Action(error) => report(PolicyField::Actions, error.to_string()),
-            ColumnError::User(error) => report(PolicyField::User, error.to_string()),
-            ColumnError::Client(error) => report(PolicyField::Client, error.to_string()),
+            ColumnError::Action(error) => report(PolicyField::Actions, error.into()),
+            ColumnError::User(error) => report(PolicyField::User, error.into()),
+            ColumnError::Client(error) => report(PolicyField::Client, error.into()),
             // The time field was validated above.
             ColumnError::Time(_) => {}
         }
     }
     if policy.scope.is_some() && policy.fields.user.is_empty() {
-        report(PolicyField::User, "specify a user: in this scope an empty field matches no users".to_owned());
+        report(PolicyField::User, text!(error_specify_user_in_scope));
     }
     if policy.fields.realm.trim().is_empty() {
-        report(PolicyField::Realm, "specify a realm, or * for all realms".to_owned());
+        report(PolicyField::Realm, text!(error_specify_realm_or_for));
     }
     if has_new_actions(configuration, &policy) {
         validate_actions(&policy, &mut report);
@@ -102,26 +103,26 @@ fn validate_policy(
             Column::Realm => PolicyField::Realm,
             Column::Action | Column::Client | Column::Time | Column::Priority => PolicyField::Actions,
         };
-        report(field, reason);
+        report(field, reason.into());
     }
     (record, problems)
 }
 
-fn validate_actions(policy: &Policy, report: &mut impl FnMut(PolicyField, String)) {
+fn validate_actions(policy: &Policy, report: &mut impl FnMut(PolicyField, Text)) {
     let Some(scope) = policy.scope else {
-        report(PolicyField::Scope, format!("unknown scope '{}'", policy.fields.scope));
+        report(PolicyField::Scope, text!(error_unknown_scope_scope, scope = policy.fields.scope));
         return;
     };
     let Ok(items) = policy.parsed_actions() else { return };
     if items.is_empty() {
-        report(PolicyField::Actions, "specify at least one action".to_owned());
+        report(PolicyField::Actions, text!(error_specify_at_least_one));
     }
     if matches!(scope, Scope::Ocra | Scope::Ocra2) {
         return;
     }
     for (key, written) in items.iter() {
         if let Err(error) = check_action(scope, key, written) {
-            report(PolicyField::Action(key.into()), error.to_string());
+            report(PolicyField::Action(key.into()), (&error).into());
         }
     }
 }

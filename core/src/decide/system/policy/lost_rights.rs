@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::{SetPolicy, loses_sign_in};
 use crate::context::{Context, Request};
 use crate::decide::rights::grants::Grants;
@@ -35,7 +37,7 @@ impl Request for PreviewLostRights {
         let mut lost = LostRights::new();
         let Some(caller) = &cx.facts.caller.administrator else { return Ok(lost) };
         let imported = self.imported.as_deref().map(import_export::import).transpose();
-        let imported = imported.map_err(|error| Refusal::Invalid(error.to_string()))?;
+        let imported = imported.map_err(|error| Refusal::Invalid((&error).into()))?;
         let configuration = cx.view.configuration();
         let saved = self
             .saved
@@ -45,7 +47,7 @@ impl Request for PreviewLostRights {
         for (name, record) in imported.into_iter().flatten().chain(saved) {
             super::validate_fields(&name, &record)?;
             let record = super::names::resolve_names(cx, &name, record, false)?;
-            let invalid = |problem: String| Refusal::Invalid(format!("policy {name}: {problem}"));
+            let invalid = |problem: String| Refusal::Invalid(text!(error_policy_name_problem, name, problem));
             let record = normalize_policy(record).map_err(|error| invalid(error.to_string()))?;
             let policy = Policy::compile(PolicyName::from(name.as_str()), Arc::new(record));
             if let Some(error) = policy.first_error() {

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::groups::{find_existing, find_in};
@@ -50,9 +52,8 @@ pub(super) fn resolve_names(
                 None if is_live_preview => condition(&find_in(cx, &specs, typed, freshness)?),
                 None => condition(&find_existing(cx, &specs, typed)?),
             };
-            let text = text.ok_or_else(|| {
-                Refusal::invalid("user", format!("the ID of group {typed} cannot be used in a policy"))
-            })?;
+            let text =
+                text.ok_or_else(|| Refusal::invalid("user", text!(error_id_group_typed_cannot, typed)))?;
             resolved.push(format!("{}{text}", sign(entry)));
         }
         record.user = resolved.join(", ").into();
@@ -73,10 +74,8 @@ fn check_commas(
         name = format!("{name}, {next}");
         match find_in(cx, specs, &name, freshness) {
             Ok(_) => {
-                let problem = format!(
-                    "for the group {name}, write group:{}; otherwise put {next} first",
-                    escape_group(&name)
-                );
+                let problem =
+                    text!(error_for_group_name_write, name, escape_group = escape_group(&name), next);
                 return Err(Refusal::invalid("user", problem).into());
             }
             Err(Stop::Refuse(_)) => {}

@@ -3,6 +3,8 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, non_empty};
 use crate::decide::policy_lookup::{local_time, parse_simulated_client};
@@ -117,7 +119,7 @@ fn lists_user(column: &str, user: &str) -> bool {
 }
 
 pub(super) fn parse_scope(name: &str) -> Result<Scope, Refusal> {
-    Scope::find(name).ok_or_else(|| Refusal::Invalid(format!("unknown scope '{name}'")).about("scope"))
+    Scope::find(name).ok_or_else(|| Refusal::Invalid(text!(error_unknown_scope_name, name)).about("scope"))
 }
 
 impl Request for GetPolicy {

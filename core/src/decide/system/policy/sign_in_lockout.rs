@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::admins::roles::store::resulting_policies;
@@ -43,19 +45,10 @@ pub(crate) fn check_sign_in(cx: &mut Context<'_>) -> Result<(), Stop> {
     if let Access::Prohibited(name) = owner_access(cx, &after)?
         && !matches!(owner_access(cx, &before.policies)?, Access::Prohibited(_))
     {
-        return Err(Refusal::Conflict(format!(
-            "policy {name}: administrators might lock themselves out: no local Owner could sign in from your address; \
-             send enforce=true to apply the change anyway"
-        ))
-        .into());
+        return Err(Refusal::Conflict(text!(error_policy_name_administrators_might_lock, name)).into());
     }
     if ends_own_session(cx, Arc::new(before.with_policy_changes(&changes)))? {
-        return Err(Refusal::Conflict(
-            "administrators might lock themselves out: this change would stop your own session; allow your own sign-in \
-             first, or send enforce=true to apply the change anyway"
-                .to_owned(),
-        )
-        .into());
+        return Err(Refusal::Conflict(text!(error_administrators_might_lock_themselves_out)).into());
     }
     Ok(())
 }

@@ -1,5 +1,7 @@
 //! Finds the realms and resolvers that policies name and that do not exist.
 
+use tessera_texts::text;
+
 use crate::configuration::Configuration;
 use crate::decision::Refusal;
 use crate::decision::facts::API_KEY_RESOLVER_SPEC;
@@ -71,7 +73,7 @@ pub(super) fn unknown_names(
 pub(crate) fn check_policies(before: &Configuration, after: &Configuration) -> Result<(), Refusal> {
     for policy in after.policies.iter().filter(|policy| policy.role.is_none()) {
         if let Some((_, reason)) = unknown_names(before, after, policy).first() {
-            return Err(Refusal::Invalid(format!("policy {} would name an {reason}", policy.name)));
+            return Err(Refusal::Invalid(text!(error_policy_name_would_name, name = policy.name, reason)));
         }
     }
     Ok(())

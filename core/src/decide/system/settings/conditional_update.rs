@@ -1,5 +1,7 @@
 //! Settings for the admin UI. Changes are atomic and fail if a value has changed since the form was loaded.
 
+use tessera_texts::text;
+
 use super::{
     Entry, LegacyProviderKey, MANAGED_KEYS, Origin, check_written_names, remove, setting_syntax, writable_key,
 };
@@ -84,8 +86,8 @@ impl Request for ChangeSettings {
             // Compare by line, because browsers rewrite line endings.
             if !current.lines().eq(before.lines()) {
                 let problem = match current.as_str() {
-                    "" => "another administrator removed this setting in the meantime".to_owned(),
-                    _ => format!("another administrator changed it to '{current}' in the meantime"),
+                    "" => text!(error_another_administrator_removed_setting),
+                    _ => text!(error_another_administrator_changed_current, current),
                 };
                 return Err(Refusal::invalid(key.clone(), problem).into());
             }

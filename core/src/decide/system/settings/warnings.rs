@@ -23,7 +23,7 @@ pub(crate) fn check_written_names(cx: &mut Context<'_>) -> Result<(), Refusal> {
             && let Some(Record::Setting(entry)) = cx.view.get(&key)
             && let Some(problem) = unknown_name(cx, name.as_str(), &entry.value)
         {
-            return Err(Refusal::Invalid(format!("{name} {problem}")).about("key"));
+            return Err(Refusal::Invalid(format!("{name} {problem}").into()).about("key"));
         }
     }
     Ok(())

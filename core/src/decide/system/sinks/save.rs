@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::not_found;
 use crate::audit::event::destination::Destination;
 use crate::audit::event::filter::is_known_pattern;
@@ -73,8 +75,7 @@ impl SetSink {
         let is_rerouted = self.change_route(cx, &name, &mut sink)?;
         self.change_options(&mut sink, is_rerouted)?;
         self.change_filter(cx, &mut sink.filter)?;
-        let destination =
-            Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", error.to_string()))?;
+        let destination = Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", &error))?;
         // RFC 5425 prescribes octet counting for TLS.
         let can_detect = !destination.is_webhook && !destination.uses_tls;
         if sink.syslog.framing == SinkFraming::Auto && !can_detect {
@@ -104,21 +105,18 @@ impl SetSink {
     fn existing_sink(&self, cx: &mut Context<'_>, name: &SinkName) -> Result<Option<Arc<SinkV1>>, Refusal> {
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
         if !(1..=NAME_MAX).contains(&name.as_str().len()) || !name.as_str().bytes().all(is_plain) {
-            return Err(Refusal::invalid(
-                "name",
-                format!("must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.'"),
-            ));
+            return Err(Refusal::invalid("name", text!(error_must_1_name_max_letters, name_max = NAME_MAX)));
         }
         match (cx.view.get(&Key::Sink(name.clone())), self.is_new) {
             (Some(_), Some(true)) => Err(Refusal::unusable(
                 ErrorKind::Conflict,
                 "name",
-                format!("event sink {name} already exists"),
+                text!(error_event_sink_name_already, name),
             )),
             (Some(Record::Sink(sink)), _) => Ok(Some(sink)),
             (_, Some(false)) => Err(not_found(name)),
             _ if sink_count(cx) < SINKS_MAX => Ok(None),
-            _ => Err(Refusal::Conflict(format!("at most {SINKS_MAX} event sinks are allowed"))),
+            _ => Err(Refusal::Conflict(text!(error_at_most_sinks_max, sinks_max = SINKS_MAX))),
         }
     }
 
@@ -153,14 +151,13 @@ impl SetSink {
             if list.as_ref().is_some_and(|list| list.len() > FILTER_ENTRIES_MAX) {
                 return Err(Refusal::invalid(
                     parameter,
-                    format!("must have at most {FILTER_ENTRIES_MAX} entries"),
+                    text!(error_must_at_most_filter, filter_entries_max = FILTER_ENTRIES_MAX),
                 ));
             }
         }
         if let Some(types) = &self.types {
             if let Some(unknown) = types.iter().find(|pattern| !is_known_pattern(pattern)) {
-                let problem =
-                    format!("'{unknown}' matches no event type; examples are login.failure and token.*");
+                let problem = text!(error_unknown_matches_no_event, unknown);
                 return Err(Refusal::invalid("types", problem));
             }
             filter.types = types.iter().map(|pattern| pattern.to_ascii_lowercase().into()).collect();
@@ -173,7 +170,7 @@ impl SetSink {
                     return Err(Refusal::unusable(
                         ErrorKind::NotFound,
                         "realms",
-                        format!("unknown realm '{added}'"),
+                        text!(error_unknown_realm_added, added),
                     ));
                 }
             }
@@ -186,10 +183,7 @@ impl SetSink {
     /// includes the signing secret, because the new receiver could replay signed requests to the old one.
     fn require_credentials_again(&self, sink: &SinkV1) -> Result<(), Refusal> {
         match sink.secrets.keys().find(|kind| !self.secrets.contains_key(kind)) {
-            Some(kind) => Err(Refusal::invalid(
-                kind.name(),
-                "must be entered again or cleared when the URL, CA or proxy changes",
-            )),
+            Some(kind) => Err(Refusal::invalid(kind.name(), text!(error_must_entered_again_or))),
             None => Ok(()),
         }
     }
@@ -229,17 +223,16 @@ fn set_secret(
     let (is_valid, expected) = match kind {
         SinkSecret::Signing => (
             text.len() <= HEADER_BYTES_MAX && signing_key(text).is_some(),
-            "must be whsec_ followed by 24 to 64 bytes in Base64",
+            text!(error_must_whsec_followed_by),
         ),
         SinkSecret::Authorization => (
             text.len() <= HEADER_BYTES_MAX && text.bytes().all(|byte| matches!(byte, b' '..=b'~')),
-            "must be one line of at most 4096 ASCII characters",
+            text!(error_must_one_line_at_most_4096),
         ),
-        SinkSecret::ClientCertificate => (
-            has_certificate(text) && has_private_key(text),
-            "must be a certificate and its private key in PEM format, at most 32 KiB",
-        ),
-        SinkSecret::Proxy => (is_proxy_url(text), "must be a URL such as http://proxy.example.com:3128"),
+        SinkSecret::ClientCertificate => {
+            (has_certificate(text) && has_private_key(text), text!(error_must_certificate_and_private))
+        }
+        SinkSecret::Proxy => (is_proxy_url(text), text!(error_must_url_such_as)),
     };
     if !is_valid {
         return Err(Refusal::invalid(kind.name(), expected).into());
@@ -278,21 +271,21 @@ fn check_options(sink: &SinkV1, destination: &Destination) -> Result<(), Refusal
     let is_ca_invalid =
         sink.ca_certificate.as_deref().is_some_and(|pem| !has_certificate(pem) || has_private_key(pem));
     let problems = [
-        ("format", is_webhook && sink.format == SinkFormat::Cef, "must be json or splunk for a webhook"),
+        ("format", is_webhook && sink.format == SinkFormat::Cef, text!(error_must_json_or_splunk)),
+        ("format", !is_webhook && sink.format == SinkFormat::Splunk, text!(error_must_json_or_cef)),
+        ("framing", is_webhook && sink.syslog.framing != SinkFraming::OctetCounting, SYSLOG_ONLY.into()),
+        ("strict_confirmation", is_webhook && sink.syslog.is_strict, text!(error_applies_only_syslog)),
         (
-            "format",
-            !is_webhook && sink.format == SinkFormat::Splunk,
-            "must be json or cef for syslog; splunk needs an https:// or http:// URL",
+            "batch_size",
+            !(1..=BATCH_SIZE_MAX).contains(&sink.batch_size),
+            text!(error_must_between_1_and_1000),
         ),
-        ("framing", is_webhook && sink.syslog.framing != SinkFraming::OctetCounting, SYSLOG_ONLY),
-        ("strict_confirmation", is_webhook && sink.syslog.is_strict, "applies only to syslog"),
-        ("batch_size", !(1..=BATCH_SIZE_MAX).contains(&sink.batch_size), "must be between 1 and 1000"),
-        ("secret", !is_webhook && has(SinkSecret::Signing), WEBHOOK_ONLY),
-        ("authorization", !is_webhook && has(SinkSecret::Authorization), WEBHOOK_ONLY),
-        ("proxy", !is_webhook && has(SinkSecret::Proxy), WEBHOOK_ONLY),
-        ("client_certificate", !uses_tls && has(SinkSecret::ClientCertificate), TLS_ONLY),
-        ("ca_certificate", !uses_tls && sink.ca_certificate.is_some(), TLS_ONLY),
-        ("ca_certificate", is_ca_invalid, "must be in PEM format, at most 32 KiB, without a private key"),
+        ("secret", !is_webhook && has(SinkSecret::Signing), WEBHOOK_ONLY.into()),
+        ("authorization", !is_webhook && has(SinkSecret::Authorization), WEBHOOK_ONLY.into()),
+        ("proxy", !is_webhook && has(SinkSecret::Proxy), WEBHOOK_ONLY.into()),
+        ("client_certificate", !uses_tls && has(SinkSecret::ClientCertificate), TLS_ONLY.into()),
+        ("ca_certificate", !uses_tls && sink.ca_certificate.is_some(), TLS_ONLY.into()),
+        ("ca_certificate", is_ca_invalid, text!(error_must_in_pem_format)),
     ];
     match problems.into_iter().find(|(_, applies, _)| *applies) {
         Some((parameter, _, problem)) => Err(Refusal::invalid(parameter, problem)),

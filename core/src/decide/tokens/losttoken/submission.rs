@@ -3,6 +3,7 @@
 //! The password is derived from a secret of the form and a salt in the replacement's token info. Neither reveals it alone.
 
 use data_encoding::HEXLOWER;
+use tessera_texts::text;
 
 use crate::context::Context;
 use crate::decision::Refusal;
@@ -45,9 +46,8 @@ impl Submission {
                 return Ok(Receipt { is_repeated: true, ..own });
             }
             if self.opened_at.0 < issued_at {
-                let problem =
-                    "a replacement was issued after this form was opened; confirm again to renew it";
-                return Err(Refusal::Conflict(problem.to_owned()));
+                let problem = text!(error_replacement_issued_after_form);
+                return Err(Refusal::Conflict(problem));
             }
         }
         Ok(self.derive(cx.facts.now, &HEXLOWER.encode(&cx.random.bytes::<16>())))

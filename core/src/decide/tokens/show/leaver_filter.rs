@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use tessera_texts::text;
+
 use super::Candidate;
 use super::owner_names::OwnerIds;
 use crate::context::Context;
@@ -49,9 +51,8 @@ impl LeaverFilter {
             seconds,
             cx.facts.now,
         );
-        let problem =
-            "cannot tell which tokens are unused: login times are not recorded; turn on token.last_access";
-        period.map(|period| Some(Self::Unused(period))).ok_or_else(|| Refusal::Conflict(problem.to_owned()))
+        let problem = text!(error_cannot_tell_which_tokens);
+        period.map(|period| Some(Self::Unused(period))).ok_or_else(|| Refusal::Conflict(problem))
     }
 
     /// Applies the part of the filter that needs no resolver.
@@ -125,9 +126,7 @@ fn retain_departed(
     }
     let unknown = |problem: DirectoryProblem| {
         let (resolver, problem) = (name_of(spec), problem.name());
-        Refusal::Unavailable(format!(
-            "cannot tell which tokens are orphaned: the user list of resolver {resolver} is {problem}"
-        ))
+        Refusal::Unavailable(text!(error_cannot_tell_which_tokens_orphaned, resolver, problem))
     };
     let roster = match complete_roster(cx, spec)? {
         // An administrator deleted the resolver, and its users with it.

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use tessera_texts::text;
+
 use super::{ROWS_MAX, ShowTokens};
 use crate::context::Context;
 use crate::decision::Refusal;
@@ -49,7 +51,7 @@ impl ShowTokens {
         let number = parse_positive(number).unwrap_or(1);
         let pages = tokens.div_ceil(size);
         if number > pages.max(1) && !self.allow_page_past_end {
-            let problem = format!("page {number} is out of range; the last page is {pages}");
+            let problem = text!(error_page_number_out_range, number, pages);
             return Err(Refusal::invalid("page", problem));
         }
         Ok(SerialPage { number, size, pages, tokens, ..SerialPage::default() })

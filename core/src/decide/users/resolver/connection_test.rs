@@ -1,5 +1,7 @@
 //! `admin/testresolver`: tests the connection to a resolver.
 
+use tessera_texts::text;
+
 use super::required;
 use crate::context::{Context, Request};
 use crate::decision::facts::{Question, ResolverTest};
@@ -32,7 +34,7 @@ impl Request for TestResolver {
         cx.audit.info = name.into();
         let configuration = cx.view.configuration();
         let Some(definition) = configuration.resolvers.get(&ResolverName::from(name)) else {
-            return Err(Refusal::NotFound(format!("resolver {name} not found")).about("name").into());
+            return Err(Refusal::NotFound(text!(error_resolver_name_not_found, name)).about("name").into());
         };
         let spec = crate::resolver::resolver_name::spec(definition.kind, name);
         let kind = definition.kind;
@@ -43,7 +45,7 @@ impl Request for TestResolver {
             return Ok(TestResolverReply { kind, outcome: Ok(rows) });
         }
         let Some(resolver) = configuration.sources.get(&spec).cloned() else {
-            return Err(Refusal::NotFound(format!("resolver {name} not found")).into());
+            return Err(Refusal::NotFound(text!(error_resolver_name_not_found, name)).into());
         };
         let outcome = cx.ask(Question::TestResolver { resolver })?.resolver_test()?;
         cx.audit.success = outcome.is_ok();

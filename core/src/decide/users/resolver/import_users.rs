@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::is_valid_name;
 use super::parameters::secret_identity;
 use crate::context::{Context, Request};
@@ -42,22 +44,22 @@ impl Request for ImportUsers {
         let configuration = cx.view.configuration();
         let stored = match configuration.resolvers.get(&self.resolver) {
             Some(_) if self.resolver.as_str() == LOCAL_ADMIN_RESOLVER => {
-                return Err(Refusal::Denied("local administrators cannot be imported".to_owned()).into());
+                return Err(Refusal::Denied(text!(error_local_administrators_cannot_imported)).into());
             }
             Some(existing) if existing.kind != ResolverKind::Sql || !existing.readonly => {
-                let text = format!("resolver {} already exists and is not a managed resolver", self.resolver);
+                let text = text!(error_resolver_resolver_already_exists, resolver = self.resolver);
                 return Err(Refusal::Conflict(text).about("resolver").into());
             }
             Some(existing) => stored_users(existing, &self.resolver, cx.facts.keyring)?,
             None if !is_valid_name(self.resolver.as_str()) => {
-                let problem = "must be at least 4 letters, digits, '_' or '-'";
+                let problem = text!(error_must_at_least_4);
                 return Err(Refusal::invalid("resolver", problem).into());
             }
             None => Vec::new(),
         };
         let diff = UserDiff::between(&stored, &self.users);
         if let Some(problem) = find_mangled_id(&stored, &diff) {
-            return Err(Refusal::Invalid(problem).about("file").into());
+            return Err(Refusal::Invalid(problem.into()).about("file").into());
         }
         let UserDiff { created, modified, deleted, .. } = &diff;
         let counts = (created.len(), modified.len(), deleted.len());
@@ -92,7 +94,7 @@ impl Request for ImportUsers {
 impl ImportUsers {
     fn store(&self, cx: &mut Context<'_>, ignores_case: bool) -> Result<(), Stop> {
         let text = serialize_users(&self.users)
-            .map_err(|problem| Refusal::Invalid(problem.to_string()).about("file"))?;
+            .map_err(|problem| Refusal::Invalid(problem.to_string().into()).about("file"))?;
         let sealed = cx.seal(Purpose::Resolver, &secret_identity(&self.resolver, USERS), &text)?;
         let mut parameters = BTreeMap::from([(Box::from(USERS), Parameter::Secret(sealed))]);
         parameters.extend(ignores_case.then(|| (IGNORE_CASE.into(), Parameter::Plain("True".into()))));

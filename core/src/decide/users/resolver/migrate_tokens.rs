@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::link_accounts::{UserIdMap, link_moved, link_unmatched};
 use super::{ResolverView, application_groups};
 use crate::context::{Context, CounterRule, Request, TokenIntent};
@@ -61,7 +63,7 @@ pub(super) fn move_tokens(
         if moving.len() > tokens_max { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
     if moving.len() > tokens_max {
-        let text = format!("cannot reassign more than {tokens_max} tokens at once");
+        let text = text!(error_cannot_reassign_more_than, tokens_max);
         return Err(Refusal::Conflict(text).into());
     }
     cx.counter_rule = CounterRule::Unaffected;
@@ -184,14 +186,13 @@ impl MoveRequest {
         let (from, from_view) = find_resolver(cx, from, "from")?;
         let (to, to_view) = find_resolver(cx, to, "to")?;
         if from.spec == to.spec {
-            return Err(Refusal::Invalid("source and target must differ".to_owned()).about("to").into());
+            return Err(Refusal::Invalid(text!(error_source_and_target_must)).about("to").into());
         }
         if cx.view.configuration().settings.compare_organizations(&from.spec, &to.spec)
             == Organizations::Different
         {
-            let text =
-                "the resolvers differ in resolver_organization, so the tokens would pass to other people";
-            return Err(Refusal::Conflict(text.to_owned()).about("to").into());
+            let text = text!(error_resolvers_differ_in_resolver);
+            return Err(Refusal::Conflict(text).about("to").into());
         }
         Ok(Self { from, to, views: (from_view, to_view) })
     }
@@ -265,7 +266,7 @@ fn find_resolver(
     parameter: &str,
 ) -> Result<(ResolverRef, ResolverView), Stop> {
     let Some(name) = name.filter(|name| !name.is_empty()) else {
-        return Err(Refusal::Invalid(format!("the '{parameter}' parameter is missing"))
+        return Err(Refusal::Invalid(format!("the '{parameter}' parameter is missing").into())
             .about(parameter)
             .into());
     };
@@ -277,9 +278,9 @@ fn find_resolver(
     let found = view.and_then(|view| Some((cx.uncached(|cx| resolver_ref(cx, &view.spec))?, view)));
     match found {
         Some((resolver, _)) if is_local_admin_resolver(&resolver.spec) => {
-            Err(Refusal::Denied("local administrators cannot be migrated".to_owned()).into())
+            Err(Refusal::Denied(text!(error_local_administrators_cannot_migrated)).into())
         }
         Some(found) => Ok(found),
-        None => Err(Refusal::NotFound(format!("resolver {name} not found")).about(parameter).into()),
+        None => Err(Refusal::NotFound(text!(error_resolver_name_not_found, name)).about(parameter).into()),
     }
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use tessera_texts::{Label, msg};
+
 use crate::configuration::fields::FieldType::{
     self, Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text,
 };
@@ -217,21 +219,21 @@ impl ParameterReader<'_> {
 }
 
 pub(super) fn parse_plain(name: &str, value_type: FieldType, text: &str) -> Result<Parameter, Refusal> {
-    let invalid = |problem: &str| Refusal::invalid(name, problem);
+    let invalid = |problem: Label| Refusal::invalid(name, problem);
     if text.len() > TEXT_MAX {
-        return Err(invalid("must not exceed 64 KiB"));
+        return Err(invalid(msg::error_must_not_exceed_64));
     }
     if matches!(name, "LDAPFILTER" | "LDAPSEARCHFILTER") {
-        ldap_filter::check_depth(text).map_err(invalid)?;
+        ldap_filter::check_depth(text).map_err(|problem| Refusal::invalid(name, problem))?;
     }
     let text = match value_type {
         Text | Multiline | Secret | Mapping | Json | Choice(_) => text,
         Number if text.parse::<i32>().is_ok() => text,
-        Number => return Err(invalid("expected a whole number")),
+        Number => return Err(invalid(msg::error_expected_whole_number)),
         Switch => match parse_bool(text) {
             Some(true) => "True",
             Some(false) => "False",
-            None => return Err(invalid("expected a boolean such as 'true' or 'false'")),
+            None => return Err(invalid(msg::error_expected_boolean_such_as)),
         },
     };
     Ok(Parameter::Plain(text.into()))
@@ -275,6 +277,7 @@ pub(super) fn changes_user_ids(kind: ResolverKind, old: &ResolverV1, new: &Resol
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
     use crate::decide::test_state::TestState;
 

@@ -8,6 +8,8 @@ mod differences;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use self::conditions::Translator;
 pub use self::differences::Difference;
 use self::differences::{Comparison, Restriction};
@@ -112,10 +114,7 @@ impl Request for ReplaceResolver {
             return Err(Refusal::too_large().into());
         }
         if let Some(objection) = done.objection().filter(|_| !self.force && !self.dry_run) {
-            return Err(Refusal::Conflict(format!(
-                "{objection}; review a dry run, and then correct the directory or force the replacement"
-            ))
-            .into());
+            return Err(Refusal::Conflict(text!(error_objection_review_dry_run, objection)).into());
         }
         let verb = if self.dry_run { "dry run: would replace" } else { "replaced" };
         cx.note(&format!(

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::link_accounts::link_moved;
 use super::migrate_tokens::{Case, map_user_ids, move_subjects, move_tokens};
 use super::parameters::{
@@ -117,7 +119,7 @@ impl SetResolver {
 
     fn kind(&self, name: &ResolverName) -> Result<ResolverKind, Refusal> {
         if !is_valid_name(name.as_str()) {
-            return Err(Refusal::invalid("name", "must be at least 4 letters, digits, '_' or '-'"));
+            return Err(Refusal::invalid("name", text!(error_must_at_least_4)));
         }
         self.parse_kind()
     }
@@ -125,7 +127,9 @@ impl SetResolver {
     pub(super) fn parse_kind(&self) -> Result<ResolverKind, Refusal> {
         let requested = required(self.kind.as_deref(), "type")?;
         let known = KINDS.iter().find(|known| known.1 == requested).map(|known| known.0);
-        known.ok_or_else(|| Refusal::Invalid(format!("unknown resolver type '{requested}'")).about("type"))
+        known.ok_or_else(|| {
+            Refusal::Invalid(format!("unknown resolver type '{requested}'").into()).about("type")
+        })
     }
 
     /// Returns the definition to replace, with its name, or `None` when creating.
@@ -139,7 +143,7 @@ impl SetResolver {
         let previous = self.previous_name.as_deref().filter(|text| !text.is_empty()).map(ResolverName::from);
         for affected in previous.iter().chain([name]) {
             if affected.as_str() == LOCAL_ADMIN_RESOLVER {
-                return Err(Refusal::Denied(format!("the resolver {affected} cannot be changed")));
+                return Err(Refusal::Denied(text!(error_resolver_affected_cannot_changed, affected)));
             }
         }
         if previous.as_ref() != Some(name) && configuration.resolvers.contains_key(name) {
@@ -147,12 +151,12 @@ impl SetResolver {
         }
         let Some(previous) = previous else { return Ok(None) };
         let Some(old) = configuration.resolvers.get(&previous) else {
-            return Err(Refusal::NotFound(format!("resolver {previous} not found")).about("previous_name"));
+            return Err(
+                Refusal::NotFound(text!(error_resolver_previous_not_found, previous)).about("previous_name")
+            );
         };
         if old.kind != kind {
-            return Err(
-                Refusal::Conflict(format!("cannot change the type of resolver {previous}")).about("type")
-            );
+            return Err(Refusal::Conflict(text!(error_cannot_change_type_resolver, previous)).about("type"));
         }
         Ok(Some((previous, old.clone())))
     }
@@ -184,14 +188,14 @@ impl SetResolver {
         }
         if let Some(previous) = previous.filter(|previous| previous.definition.readonly) {
             if readonly == Some(false) || !self.is_unchanged(previous.definition) {
-                return Err(Refusal::Conflict("a managed resolver can only be renamed".to_owned()).into());
+                return Err(Refusal::Conflict(text!(error_managed_resolver_can_only)).into());
             }
             let parameters = reseal_for_rename(&reader, previous, &mut cx.random)?;
             return Ok(Arc::new(ResolverV1 { kind, parameters, readonly: true }));
         }
         if kind == ResolverKind::Sql && readonly == Some(true) {
-            let text = "to create a managed resolver, import its users";
-            return Err(Refusal::Invalid(text.to_owned()).about("readonly").into());
+            let text = text!(error_create_managed_resolver_import);
+            return Err(Refusal::Invalid(text).about("readonly").into());
         }
         let parameters = reader.read(&mut cx.random)?;
         let mut definition = ResolverV1 { kind, parameters, readonly: readonly.unwrap_or(false) };

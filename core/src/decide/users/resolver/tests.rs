@@ -593,7 +593,7 @@ fn rejects_invalid_fields() {
         let Err(Refusal::InvalidParameter { problem: text, .. }) = refused else {
             panic!("{key}: {refused:?}")
         };
-        assert!(text.contains(problem), "{key}: {text}");
+        assert!(text.to_string().contains(problem), "{key}: {text}");
     }
     let refused = state.run(&DelConfig { key: Some("ldapresolver.TIMEOUT.corp".to_owned()) });
     assert!(matches!(refused, Err(Refusal::InvalidParameter { .. })), "{refused:?}");

@@ -12,7 +12,7 @@ use tessera_core::decide::system::applications::{
 };
 use tessera_core::decide::system::radius_clients::RemoveRadiusClient;
 use tessera_core::decision::Refusal;
-use tessera_texts::{msg, say};
+use tessera_texts::{msg, say, text};
 
 use super::view::DetailPage;
 use crate::admin::applications::confirmation::Confirmation;
@@ -40,7 +40,8 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let name = call.path_param("name").to_owned();
     let form = Editor::open(&call);
     let mut list = call.run(ListApplications { name: Some(name.clone()) }).await?;
-    let entry = list.pop().ok_or_else(|| Refusal::NotFound(format!("application {name} not found")))?;
+    let entry =
+        list.pop().ok_or_else(|| Refusal::NotFound(text!(common_application_name_not_found, name)))?;
     match task.as_deref() {
         None => Ok(show(&call, &ctx, &entry).await),
         Some("edit") => Box::pin(editor::handler::page(&mut call, &ctx, form, Some(&entry))).await,
@@ -148,7 +149,7 @@ async fn remove(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Re
 fn selected_client<'e>(call: &Call, entry: &'e ApplicationEntry) -> Result<&'e RadiusClientEntry, Refusal> {
     let id = call.params.required("id")?;
     let found = entry.radius_clients.iter().find(|client| client.name.as_str() == id);
-    found.ok_or_else(|| Refusal::NotFound(format!("RADIUS client {id} not found")))
+    found.ok_or_else(|| Refusal::NotFound(text!(app_radius_client_id_not, id)))
 }
 
 async fn remove_client(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Result<Reply, Failure> {

@@ -13,6 +13,7 @@ use tessera_core::decide::system::applications::{
 };
 use tessera_core::decision::Refusal;
 use tessera_core::record::{ApplicationKind, Key, OidcOptionsV1};
+use tessera_texts::text;
 
 use super::table::Table;
 use super::view::EditorPage;
@@ -109,6 +110,6 @@ async fn submit(
         Some(saved) => Some(saved.entry),
         None => call.run(ListApplications { name: Some(name.clone()) }).await?.pop(),
     };
-    let entry = entry.ok_or_else(|| Refusal::NotFound(format!("application {name} not found")))?;
+    let entry = entry.ok_or_else(|| Refusal::NotFound(text!(common_application_name_not_found, name)))?;
     Ok(ControlFlow::Break(Connection { call, ctx, entry: &entry }.secret_page(&secret)))
 }

@@ -45,7 +45,7 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     {
         Ok(invitation) => invitation,
         Err(Failure::Refused { refusal, .. }) => {
-            return host_form(&call, &ctx, Some(&problem_text(&refusal)));
+            return host_form(&call, &ctx, Some(&problem_text(call.page_request.language, &refusal)));
         }
         Err(other) => return Err(other),
     };

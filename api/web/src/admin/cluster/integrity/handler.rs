@@ -6,6 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::decide::cluster::key_rotation::current_key;
 use tessera_core::decision::Refusal;
+use tessera_texts::text;
 
 use super::view::{AuditIntegrity, IntegrityPanel, StateComparison};
 use crate::admin::cluster::nodes::handler::ClusterView;
@@ -57,7 +58,7 @@ async fn verify_audit_log(call: &Call, mut from: u64) -> Result<AuditIntegrity, 
     loop {
         let check = call.shared.node.verify_audit(from.max(1), BATCH_SIZE).await;
         let check =
-            check.map_err(|error| Refusal::Unavailable(format!("failed to read the audit log: {error}")))?;
+            check.map_err(|error| Refusal::Unavailable(text!(cluster_failed_read_audit_log, error)))?;
         let errors = [check.chain.error.map(|cause| cause.row()), check.error.map(|cause| cause.row())];
         if let Some(first) = errors.into_iter().flatten().min() {
             return Ok(AuditIntegrity::Broken(first));

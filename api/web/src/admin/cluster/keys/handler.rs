@@ -29,7 +29,7 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
             let target = say!(call.page_request.language, cluster_key_key_label, key);
             Ok(Flash::new("switch", &target).redirect_to(&call, "/manage/cluster/keys"))
         }
-        Err(failure) => render_page(&call, Some(&form_problem(failure)?)).await,
+        Err(failure) => render_page(&call, Some(&form_problem(&call, failure)?)).await,
     }
 }
 

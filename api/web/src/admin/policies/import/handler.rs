@@ -12,7 +12,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::{Policy, import_export};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::PolicyName;
-use tessera_texts::msg;
+use tessera_texts::{msg, text};
 
 use super::view::{Change, Import, Preview};
 use crate::admin::context::AdminContext;
@@ -43,7 +43,7 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     };
     let (preview, problem) = match outcome {
         Ok(preview) => (preview, None),
-        Err(failure) => (None, Some(form_problem(failure)?)),
+        Err(failure) => (None, Some(form_problem(&call, failure)?)),
     };
     let content = Import { preview: preview.as_ref(), problem: problem.as_deref(), csrf: &ctx.csrf };
     let content = found
@@ -55,7 +55,7 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
 fn file(call: &Call) -> Result<String, Refusal> {
     let bytes = call.params.file("file").filter(|bytes| !bytes.is_empty());
     let bytes = bytes.ok_or_else(|| invalid_param("file", "choose a policy file"))?;
-    decode_text(bytes.to_vec(), "").map_err(|problem| invalid_param("file", &problem.to_string()))
+    decode_text(bytes.to_vec(), "").map_err(|problem| Refusal::invalid("file", &problem).into())
 }
 
 async fn preview(
@@ -74,7 +74,7 @@ async fn preview(
     let request = PreviewLostRights { imported: Some(stored.clone()), ..PreviewLostRights::default() };
     let lost = call.run_as_action("system/previewLostRights", request).await?;
     let policies: Vec<Policy> = import_export::import(&stored)
-        .map_err(|problem| Refusal::Invalid(problem.to_string()))?
+        .map_err(|problem| Refusal::Invalid((&problem).into()))?
         .into_iter()
         .map(|(name, record)| Policy::compile(PolicyName::from(name.as_str()), Arc::new(record)))
         .collect();
@@ -100,7 +100,7 @@ async fn write(call: &Call, text: String) -> Result<usize, Failure> {
     let request = ImportPolicy { file: Some(text), dry_run: true, is_strict: true };
     let preview = call.run_as_action("system/importPolicy", request.clone()).await?;
     if preview.writers.is_some_and(|writers| writers.is_empty()) {
-        return Err(Refusal::Conflict("no administrator would be able to change policies".to_owned()).into());
+        return Err(Refusal::Conflict(text!(policy_no_administrator_would_able_change)).into());
     }
     let imported =
         call.run_as_action("system/importPolicy", ImportPolicy { dry_run: false, ..request }).await?;

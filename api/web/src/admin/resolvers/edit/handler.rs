@@ -235,8 +235,8 @@ impl EditPage {
                     let refusal = extract_refusal(failure)?;
                     editor.refusal =
                         Some(refusal.clone()).filter(|refusal| refusal.parameter() == Some(REVISION));
-                    placement.problem =
-                        realm_assignment::is_name_or_realm_error(&refusal).then(|| refusal.to_string());
+                    placement.problem = realm_assignment::is_name_or_realm_error(&refusal)
+                        .then(|| call.page_request.language.localize(&(&refusal).into()));
                     (placement.problem.is_none() && !editor.is_stale()).then(|| TestResult::from(&refusal))
                 }
             },

@@ -11,7 +11,7 @@ use tessera_core::import::table::TableOptions;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password};
-use tessera_texts::Language;
+use tessera_texts::{Language, text};
 
 use super::view::{Import, ImportPreview};
 use crate::admin::context::AdminContext;
@@ -69,9 +69,9 @@ async fn handle_form(
         Some(Ok(result)) => Some(result),
         Some(Err(failure)) => {
             let refusal = extract_refusal(failure)?;
-            placement.problem =
-                realm_assignment::is_name_or_realm_error(&refusal).then(|| refusal.to_string());
-            Some(ImportPreview::Invalid(refusal.to_string()))
+            placement.problem = realm_assignment::is_name_or_realm_error(&refusal)
+                .then(|| call.page_request.language.localize(&(&refusal).into()));
+            Some(ImportPreview::Invalid(call.page_request.language.localize(&(&refusal).into())))
         }
     };
     let form = Import {
@@ -127,7 +127,7 @@ async fn uploaded_users(
     name: &str,
     dry_run: bool,
 ) -> Result<ParsedUsers, Failure> {
-    let to_failure = |problem: String| Failure::from(Refusal::Invalid(problem));
+    let to_failure = |problem: String| Failure::from(Refusal::Invalid(problem.into()));
     let is_plaintext = call.params.is_set("passwords_in_plaintext");
     let (parsed, file_format) = read(call, language)?;
     check_passwords(&parsed.users, &file_format, is_plaintext)
@@ -141,13 +141,14 @@ async fn uploaded_users(
 
 fn read(call: &Call, language: Language) -> Result<(ParsedUsers, UserFileFormat), Refusal> {
     let content = call.params.file("file").filter(|content| !content.is_empty());
-    let content = content.ok_or_else(|| Refusal::Invalid("no file was chosen, or it is empty".to_owned()))?;
+    let content = content.ok_or_else(|| Refusal::Invalid(text!(resolver_no_file_chosen_or)))?;
     let encoding = call.params.text("encoding").unwrap_or_default();
     let text =
-        decode_text(content.to_vec(), encoding).map_err(|problem| Refusal::Invalid(problem.to_string()))?;
+        decode_text(content.to_vec(), encoding).map_err(|problem| Refusal::Invalid((&problem).into()))?;
     let options = TableOptions { is_linotp: false, ..table_options(&call.params)? };
     let form = if is_passwd(&text) { UserFileFormat::Passwd } else { UserFileFormat::Csv(options) };
-    let parsed = parse(&text, &form).map_err(|error| Refusal::Invalid(file_error(language, &error)))?;
+    let parsed =
+        parse(&text, &form).map_err(|error| Refusal::Invalid(file_error(language, &error).into()))?;
     Ok((parsed, form))
 }
 

@@ -12,6 +12,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::user::Serial;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
+use tessera_texts::text;
 use tracing::Instrument as _;
 
 use super::view::{BulkAction, CONFIRM_COUNT_THRESHOLD, Confirmation};
@@ -84,7 +85,7 @@ async fn matching_serials(call: &Call) -> Result<Vec<String>, Failure> {
     for page in 1.. {
         let found = Search::run(call, &ctx, (page, PAGE_SIZE)).await?.page;
         if found.tokens > MAX_TOKENS {
-            let problem = format!("more than {MAX_TOKENS} tokens match; narrow the search");
+            let problem = text!(token_more_than_max_tokens, max_tokens = MAX_TOKENS);
             return Err(Refusal::Invalid(problem).into());
         }
         serials.extend(found.rows.iter().map(|row| row.serial.to_string()));

@@ -42,7 +42,7 @@ pub(crate) async fn page(call: &Call, shown: &[TokenRow], back: &str) -> Result<
     if call.params.has("action") {
         match submit(call, &ctx, &tokens, back).await {
             Ok(reply) => return Ok(reply),
-            Err(failure) => problem = Some(form_problem(failure)?),
+            Err(failure) => problem = Some(form_problem(&call, failure)?),
         }
     }
     let selected = if problem.is_some() { call.params.list("lost") } else { suggestion(shown, &tokens) };

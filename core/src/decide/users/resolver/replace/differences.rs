@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use tessera_texts::text;
+
 use super::super::link_accounts::UserIdMap;
 use super::super::migrate_tokens::MoveRequest;
 use crate::context::Context;
@@ -115,9 +117,7 @@ fn entries_with_groups(
     let roster = roster(cx, &resolver.spec, Freshness::Current)?.needed_to("compare groups")?;
     if roster.lacks_groups {
         let name = name_of(&resolver.spec);
-        let text = format!(
-            "failed to compare groups: resolver {name} cannot list all groups; check its account's permissions and size limit"
-        );
+        let text = text!(error_failed_compare_groups_resolver, name);
         return Err(Refusal::Unavailable(text).into());
     }
     let mut entries = BTreeMap::new();
