@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use tessera_core::decide::admins::api_key::DeclareApiKey;
-use tessera_core::decide::admins::end_all_sessions::SESSION_SECONDS_MAX;
+use tessera_core::decide::admins::stored_session::SESSION_SECONDS_MAX;
 use tessera_core::secret::SecretText;
 use tracing::level_filters::LevelFilter;
 use zeroize::Zeroizing;

@@ -11,6 +11,7 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::resolver::resolver_name::is_local_admin_resolver;
 use tessera_core::state::StateRead;
 
+use crate::auth::jwt::ACCESS_TOKEN_TYPE;
 use crate::auth::session::{self, RequestCredentials, ScopedToken, Session};
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Methods};
@@ -79,12 +80,11 @@ pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -
 /// Identifies the calling administrator.
 async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Result<(), AccessError> {
     let node = &call.shared.node;
+    let barrier = async || {
+        node.store().barrier().await.map_err(|error| AccessError::Unchecked(Failure::Run(error.into())))
+    };
     let state = match endpoint.access {
-        Access::Admin(_) => node
-            .store()
-            .barrier()
-            .await
-            .map_err(|error| AccessError::Unchecked(Failure::Run(error.into())))?,
+        Access::Admin(_) => barrier().await?,
         Access::AdminWithoutQuorum(_) | Access::Open | Access::User | Access::Monitoring => {
             node.store().view()
         }
@@ -114,7 +114,7 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
             .as_deref()
             .filter(|_| call.shared.settings.serves_getsession),
     };
-    let mut session = session::resume(
+    let mut session = session::verify(
         &*state,
         &node.keyring(),
         credentials,
@@ -122,15 +122,15 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         call.shared.settings.lifetime(),
     )
     .map_err(|_| AccessError::NotAuthenticated)?;
+    // Without a barrier, this node may not have seen the sign-in yet.
+    if !session.claims.is_live(&*state) && !session.claims.is_live(&*barrier().await?) {
+        tracing::warn!(session.login = session.claims.sub.username, "a session token was used after logout");
+        return Err(AccessError::NotAuthenticated);
+    }
     // Endpoints that work without quorum expose only this node's own status, so they skip the resolver check.
     if matches!(endpoint.access, Access::Admin(_)) {
         let credentials = session.claims.clone();
-        match call
-            .shared
-            .revalidations
-            .allows(node, &call.caller, &mut session.claims, call.shared.settings.lifetime())
-            .await
-        {
+        match call.shared.revalidations.allows(node, &call.caller, &mut session.claims).await {
             Ok(true) => {}
             // Signing out must also end a session that only waits, for its resolver or for a policy's time.
             _ if endpoint.metrics.path.ends_with("/logout") => session.may_renew = false,
@@ -170,7 +170,7 @@ async fn check_service_token(
     else {
         return Ok(false);
     };
-    if !shared.revalidations.allows(node, caller, &mut claims, shared.settings.lifetime()).await? {
+    if !claims.is_live(state) || !shared.revalidations.allows(node, caller, &mut claims).await? {
         return Ok(false);
     }
     caller.administrator = Some(claims.administrator());
@@ -237,7 +237,7 @@ pub(crate) fn has_admin_credentials(shared: &SharedState, parts: &Parts) -> bool
         form_csrf: None,
         legacy_id: None,
     };
-    session::resume(&*state, &shared.node.keyring(), credentials, now, shared.settings.lifetime()).is_ok()
+    session::verify(&*state, &shared.node.keyring(), credentials, now, shared.settings.lifetime()).is_ok()
 }
 
 /// Audits a denied request and builds its reply.
@@ -277,11 +277,8 @@ pub(crate) fn refresh_session(shared: &SharedState, session: Option<&Session>, r
         return reply;
     }
     let (state, keyring) = (shared.node.store().view(), shared.node.keyring());
-    let issued = if is_due {
-        session::renew(&*state, &keyring, &session.claims, now, lifetime)
-    } else {
-        session::reissue(&*state, &keyring, &session.claims)
-    };
+    let renewed = is_due.then(|| session.claims.renewed(ACCESS_TOKEN_TYPE, now, lifetime));
+    let issued = session::reissue(&*state, &keyring, renewed.as_ref().unwrap_or(&session.claims));
     match issued {
         Ok(issued) => {
             shared.settings.cookie_options().set(reply, &session.names, &issued.token, &issued.csrf)

@@ -32,7 +32,7 @@ pub(crate) enum Flow {
     /// An application's sign-in while it sets up a second factor. Its pages are below the portal's path, so that
     /// whatever closes the portal closes them too.
     Setup(BrowserRequest),
-    /// Nothing is stored or set as a cookie before the sign-in is complete, so every form repeats these.
+    /// No progress is stored or set as a cookie before the sign-in is complete, so every form repeats these.
     Admin {
         next: String,
         password: Option<Box<PasswordProof>>,
@@ -104,9 +104,10 @@ impl Flow {
                 call.run_as_action(&format!("userservice/{name}"), InSetup(request.clone(), action)).await?
             }
             Self::Admin { password, .. } => {
-                let administrator = password.as_ref().ok_or(NO_SESSION)?.claims.administrator();
+                let claims = &password.as_ref().ok_or(NO_SESSION)?.claims;
+                let (administrator, session) = (claims.administrator(), claims.session());
                 let transaction = call.params.get_owned("transaction");
-                let step = InAdminSignIn { administrator, transaction, action };
+                let step = InAdminSignIn { administrator, session, transaction, action };
                 let (reply, admin_token) = call.run_as_action(ADMIN_AUDIT_ACTION, step).await?;
                 return Ok((reply, Progress { admin_token, ..Progress::default() }));
             }

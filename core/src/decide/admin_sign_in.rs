@@ -8,6 +8,7 @@ use tessera_texts::text;
 
 use super::admins::local_accounts::audit_name;
 use super::admins::session::{AuthenticatedAdmin, admit_without_password};
+use super::admins::stored_session::check_live;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::login::admin_mfa::find_administrator;
@@ -15,7 +16,7 @@ use crate::decide::login::grant::Evidence;
 use crate::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyChallenge};
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::selfservice::sign_in::SignInFailure;
-use crate::decision::facts::Administrator;
+use crate::decision::facts::{AdminSession, Administrator};
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
 use crate::record::{EntryPoint, SessionStage};
@@ -63,7 +64,7 @@ impl Request for AdminPasskeySignIn {
             return SignInFailure::explain(cx).map(Err);
         };
         let token = outcome.token.as_ref().map(|used| used.serial.clone());
-        let admin = AuthenticatedAdmin { token, ..admit_without_password(cx, user)? };
+        let admin = admit_without_password(cx, user)?.with_token(token);
         cx.audit.administrator = audit_name(&admin.administrator).into();
         Ok(Ok(admin))
     }
@@ -73,6 +74,7 @@ impl Request for AdminPasskeySignIn {
 #[derive(Clone, Debug)]
 pub struct InAdminSignIn<E> {
     pub administrator: Administrator,
+    pub session: AdminSession,
     /// The challenge that an earlier step has opened.
     pub transaction: Option<String>,
     pub action: E,
@@ -93,8 +95,9 @@ impl<E: SelfServiceAction> Request for InAdminSignIn<E> {
         if user.is_none() && cx.resolver_unavailable {
             return Err(Refusal::Unavailable(text!(error_resolver_unavailable)).into());
         }
-        let user =
-            user.filter(|_| self.action.is_allowed_at(SessionStage::Password)).ok_or(Refusal::NoSession)?;
+        let user = user
+            .filter(|_| self.action.is_allowed_at(SessionStage::Password) && check_live(cx, &self.session))
+            .ok_or(Refusal::NoSession)?;
         cx.subjects.insert(LoginSubject::User(user.owner.clone()));
         let mut session = Session::of_administrator(cx, user, self.transaction.as_deref());
         let reply = self.action.run(cx, &mut session)?;

@@ -3,15 +3,16 @@
 pub mod api_key;
 pub mod audit_access;
 mod common_passwords;
-pub mod end_all_sessions;
 pub mod local_accounts;
 pub mod own_password;
 pub mod own_permissions;
 pub mod recovery;
 pub mod roles;
 pub mod session;
+pub mod stored_session;
 pub(crate) mod token_lockout;
 pub(crate) mod token_requirement;
+mod unstored_sessions;
 
 use crate::context::Context;
 use crate::resolver::resolver_name::ADMIN_REALM;

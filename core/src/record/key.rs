@@ -84,7 +84,7 @@ keys! {
     Setting(key: SettingKey) => Keep, "settings";
     /// A local administrator.
     Admin(login: AdminLogin) => Keep, "administrators";
-    /// A revoked session token, keyed by its `jti`.
+    /// The time from which passkey challenges are valid, or an administrator's session that ended during an upgrade.
     Revocation(id: Arc<str>) => Drop, "revoked sessions";
     /// A cluster-wide secret, keyed by name.
     ClusterSecret(name: Arc<str>) => Keep, "cluster secrets";
@@ -106,7 +106,7 @@ keys! {
     ApiKey(name: AdminLogin) => Keep, "API keys";
     /// The completed conversions.
     Upgrades => Keep, "lists of upgrades";
-    /// A user's session or link, keyed by a hash of its secret.
+    /// A session or link, keyed by a hash of its secret.
     Session(hash: Arc<str>) => Drop, "sessions of users";
     RadiusClient(name: RadiusClientName) => Keep, "RADIUS clients";
     /// A cached login, identified by a keyed hash of the client and the credential.
@@ -116,7 +116,7 @@ keys! {
     /// Message rate-limit state, keyed by [`crate::user::Owner::key_text`] or an unassigned token's serial, or by a
     /// provider and a minute.
     Quota(owner: Arc<str>) => Drop, "message counters";
-    /// When all of an administrator's sessions were last revoked.
+    /// When an application's challenges were last ended, or an administrator's sessions during an upgrade.
     SignedOut(admin: Arc<str>) => Drop, "sign-outs of administrators";
     /// Hints about a user's directory password, keyed by [`crate::user::Owner::key_text`].
     PasswordHint(owner: Arc<str>) => Drop, "password hints";

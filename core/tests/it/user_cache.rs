@@ -84,7 +84,6 @@ fn logins_bypass_the_cache() {
                     started_at: state().now,
                 },
                 credential: String::new(),
-                expires_at: state().now,
             },
         ),
     ] {

@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use serde_json::{Value, json};
-use tessera_api_http::auth::session::ScopedToken;
+use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Number, SERIAL, Secret, Text, USER, optional, required};
 use tessera_api_http::error::Failure;
@@ -58,11 +58,7 @@ pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
             }
         };
     let node = &call.shared.node;
-    let Ok(token) =
-        ScopedToken::PRIVACYIDEA.issue(&*node.store().view(), &node.keyring(), &admin, node.store().now())
-    else {
-        return Ok(Reply::unavailable());
-    };
+    let token = session::begin_for_plugin(node, &call.caller, &session::claims_of(node, &admin)?).await?;
     let account = &admin.administrator;
     let value = json!({ "token": token, "role": "admin", "username": account.login, "realm": account.realm, "auth": true });
     Ok(answer(&call, value, "ACCEPT", &json!({})))

@@ -15,7 +15,6 @@ use tessera_core::state::txn::Revision;
 use tessera_node::Node;
 
 use super::jwt::Claims;
-use super::lifetime::Lifetime;
 use super::session::add_credential;
 use crate::error::Failure;
 
@@ -56,7 +55,6 @@ impl RevalidationCache {
         node: &Node,
         caller: &Caller,
         claims: &mut Claims,
-        lifetime: Lifetime,
     ) -> Result<bool, Failure> {
         let (credential, client) = (claims.credential.clone(), caller.client.clone());
         let basis = Basis { credential, client, configuration: node.configuration().revision };
@@ -67,13 +65,12 @@ impl RevalidationCache {
             administrator: claims.administrator(),
             session: claims.session(),
             credential: claims.credential.clone(),
-            expires_at: claims.latest_expiry(node.store().now(), lifetime),
         };
         let status = node.run(request, caller.clone()).await?;
         let status =
             status.map_err(|refusal| Failure::Status { refusal, status: StatusCode::SERVICE_UNAVAILABLE })?;
         let AdminStatus::Active(current) = status else { return Ok(false) };
-        add_credential(&*node.store().view(), &node.keyring(), claims, &current);
+        add_credential(&*node.store().view(), &node.keyring(), claims, current.as_ref());
         self.remember(&claims.jti, Basis { credential: claims.credential.clone(), ..basis }, Instant::now());
         Ok(true)
     }

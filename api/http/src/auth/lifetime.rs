@@ -4,10 +4,6 @@ use tessera_core::time::UnixMillis;
 
 use super::jwt::Claims;
 
-/// The minimum time to keep a revocation, in seconds. During a configuration rollout, other nodes may issue sessions
-/// with a longer lifetime than this node does.
-const MIN_REVOCATION_SECONDS: u64 = 24 * 3600;
-
 /// Lifetimes of sessions, in seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lifetime {
@@ -39,19 +35,6 @@ impl Claims {
     /// Returns true if the session has reached its absolute lifetime. The token's own expiry may be later, or absent.
     pub(crate) fn is_too_old(&self, now: UnixMillis, lifetime: Lifetime) -> bool {
         lifetime.deadline(self.started_at()) <= now.seconds()
-    }
-
-    /// Returns the latest time at which any token for this session could expire. This allows for the possibility that
-    /// another node, perhaps configured with a longer session lifetime, has just renewed the session.
-    pub fn latest_expiry(&self, now: UnixMillis, lifetime: Lifetime) -> UnixMillis {
-        match self.exp {
-            Some(end) if lifetime.expires > 0 => {
-                let max_seconds = lifetime.expires.max(MIN_REVOCATION_SECONDS);
-                UnixMillis::from_seconds(end.max(now.seconds().saturating_add(max_seconds)))
-            }
-            // A session that never expires must stay revoked forever.
-            _ => UnixMillis(u64::MAX),
-        }
     }
 
     /// Returns true if the session is close enough to expiry to be renewed.

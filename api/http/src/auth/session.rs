@@ -1,25 +1,28 @@
 //! An administrator's session: created at login, checked on every call, renewed before it expires.
 //!
-//! The signing key and revocations are replicated, so both logins and logouts take effect on every node.
+//! The signing key and the sessions are replicated, so both logins and logouts take effect on every node.
 
-use http::{HeaderMap, Method};
+use http::{HeaderMap, Method, StatusCode};
 use subtle::ConstantTimeEq as _;
-use tessera_core::decide::admins::end_all_sessions::is_signed_out;
 use tessera_core::decide::admins::session::{
-    AuthenticatedAdmin, credential_fingerprint, is_revoked, session_fingerprint, signing_key,
+    AuthenticatedAdmin, credential_fingerprint, session_fingerprint, signing_key,
 };
-use tessera_core::decision::facts::{AdminSession, Administrator};
+use tessera_core::decide::admins::stored_session::{CompleteSession, SIGN_IN_SECONDS, is_live};
+use tessera_core::decision::Refusal;
+use tessera_core::decision::facts::{AdminSession, Administrator, Caller};
 use tessera_core::resolver::resolver_name::is_local_admin_resolver;
-use tessera_core::secret::{Keyring, constant_time_eq};
+use tessera_core::secret::{Keyring, SecretText, constant_time_eq};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{Owner, ResolverSpec, Serial};
+use tessera_node::Node;
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
 use super::cookie::{self, CookieNames};
 use super::jwt::{self, Claims, InvalidToken, Subject};
 use super::lifetime::Lifetime;
+use crate::error::Failure;
 
 const CSRF_HEADER: &str = "x-csrf-token";
 
@@ -53,11 +56,11 @@ pub struct Session {
     pub(crate) may_renew: bool,
 }
 
-/// Validates the request's session. `state` must be up to date so that no logout is missed.
+/// Validates the request's session token. The session itself may have ended; see [`Claims::is_live`].
 ///
-/// Fails if the administrator was removed, was signed out or has changed their password. What depends on a
-/// resolver or a policy is checked in [`super::admin_recheck`].
-pub(crate) fn resume(
+/// Fails if the administrator was removed or has changed their password. What depends on a resolver or a policy is
+/// checked in [`super::admin_recheck`].
+pub(crate) fn verify(
     state: &dyn StateRead,
     keyring: &Keyring,
     presented: RequestCredentials<'_>,
@@ -66,52 +69,75 @@ pub(crate) fn resume(
 ) -> Result<Session, InvalidToken> {
     let key = key(state, keyring).ok_or(InvalidToken)?;
     let session = presented.check(state, &key, now)?;
-    if session.claims.is_too_old(now, lifetime) || session.claims.is_signed_out(state) {
-        return Err(InvalidToken);
-    }
-    let fingerprint =
-        session_fingerprint(state, keyring, &key, &session.claims.administrator()).ok_or(InvalidToken)?;
-    if constant_time_eq(fingerprint.as_bytes(), session.claims.standing.as_bytes()) {
-        Ok(session)
-    } else {
-        Err(InvalidToken)
-    }
+    let is_valid =
+        !session.claims.is_too_old(now, lifetime) && session.claims.has_standing(state, keyring, &key);
+    is_valid.then_some(session).ok_or(InvalidToken)
 }
 
-/// Starts a session for an authenticated administrator.
-pub fn begin(
-    state: &dyn StateRead,
-    keyring: &Keyring,
-    admitted: &AuthenticatedAdmin,
-    now: UnixMillis,
-    lifetime: Lifetime,
-) -> Result<(IssuedSession, CookieNames), InvalidToken> {
-    let key = key(state, keyring).ok_or(InvalidToken)?;
-    let identity = new_identity(state, keyring, &key, admitted)?;
-    Ok((issue(&admitted.administrator, identity, &key, now, lifetime)?, CookieNames::new(&key)))
-}
-
-fn new_identity(
-    state: &dyn StateRead,
-    keyring: &Keyring,
-    key: &[u8],
-    admitted: &AuthenticatedAdmin,
-) -> Result<SessionIdentity, InvalidToken> {
-    let fingerprint =
-        session_fingerprint(state, keyring, key, &admitted.administrator).ok_or(InvalidToken)?;
-    let credential = admitted.credential.as_ref().map(|text| credential_fingerprint(key, text));
-    let is_local = is_local_admin_resolver(&admitted.administrator.resolver);
-    Ok(SessionIdentity {
-        jti: Uuid::new_v4().to_string(),
-        fingerprint,
-        credential: credential.unwrap_or_default(),
-        user_id: if is_local { String::new() } else { admitted.user_id.to_string() },
-        started_at: admitted.at,
-        token: admitted.token.as_ref().map(ToString::to_string),
+/// Returns the claims for a sign-in whose first step has succeeded.
+pub fn claims_of(node: &Node, admitted: &AuthenticatedAdmin) -> Result<Claims, Failure> {
+    let (state, keyring, AuthenticatedAdmin { administrator: admin, credential, session }) =
+        (node.store().view(), node.keyring(), admitted);
+    let key = key(&*state, &keyring).ok_or_else(not_ready)?;
+    let is_local = is_local_admin_resolver(&admin.resolver);
+    Ok(Claims {
+        fresh: false,
+        iat: 0,
+        began_at: session.started_at.0,
+        jti: session.id.clone(),
+        kind: String::new(),
+        sub: Subject {
+            username: admin.login.clone(),
+            realm: admin.realm.clone(),
+            resolver: admin.resolver.as_str().to_owned(),
+            ignores_case: admin.lowercase_login.is_some(),
+            user_id: if is_local { String::new() } else { session.owner.user_id.to_string() },
+        },
+        nbf: 0,
+        csrf: String::new(),
+        standing: session_fingerprint(&*state, &keyring, &key, admin).ok_or_else(not_ready)?,
+        credential: credential.as_ref().map(|text| credential_fingerprint(&key, text)).unwrap_or_default(),
+        token: session.token.as_ref().map(ToString::to_string),
+        exp: None,
     })
 }
 
-/// A stateless authentication token that is valid for one purpose only.
+fn not_ready() -> Failure {
+    Failure::unavailable_here("failed to start the session; try again".to_owned())
+}
+
+/// Completes a sign-in, and returns its cookies.
+pub async fn begin(
+    node: &Node,
+    caller: &Caller,
+    claims: &Claims,
+    lifetime: Lifetime,
+) -> Result<(IssuedSession, CookieNames), Failure> {
+    complete(node, caller, claims, lifetime).await?;
+    let (state, keyring) = (node.store().view(), node.keyring());
+    let issued =
+        reissue(&*state, &keyring, &claims.renewed(jwt::ACCESS_TOKEN_TYPE, node.store().now(), lifetime));
+    issued.ok().zip(key(&*state, &keyring).map(|key| CookieNames::new(&key))).ok_or_else(not_ready)
+}
+
+/// Completes the sign-in of a privacyIDEA plugin, and returns its token.
+pub async fn begin_for_plugin(node: &Node, caller: &Caller, claims: &Claims) -> Result<String, Failure> {
+    complete(node, caller, claims, ScopedToken::PRIVACYIDEA.lifetime()).await?;
+    ScopedToken::PRIVACYIDEA.issue(node, claims)
+}
+
+async fn complete(node: &Node, caller: &Caller, claims: &Claims, lifetime: Lifetime) -> Result<(), Failure> {
+    let request = CompleteSession {
+        session: claims.session(),
+        expires_at: claims.started_at().plus_seconds(lifetime.max),
+    };
+    let is_live = node.run(request, caller.clone()).await?.map_err(Failure::Unaudited)?;
+    is_live
+        .then_some(())
+        .ok_or(Failure::Status { refusal: Refusal::NoSession, status: StatusCode::UNAUTHORIZED })
+}
+
+/// A signed token that is valid for one purpose only.
 #[derive(Clone, Copy, Debug)]
 pub struct ScopedToken {
     kind: &'static str,
@@ -120,26 +146,20 @@ pub struct ScopedToken {
 
 impl ScopedToken {
     /// The token issued after the first sign-in step. In the second step, it proves that the password was correct.
-    pub const FIRST_STEP: Self = Self { kind: jwt::PASSWORD, seconds: 300 };
+    pub const FIRST_STEP: Self = Self { kind: jwt::PASSWORD, seconds: SIGN_IN_SECONDS };
     /// Authenticates privacyIDEA plugins.
     pub const PRIVACYIDEA: Self = Self { kind: jwt::PRIVACYIDEA_PLUGIN, seconds: 3600 };
 
-    pub fn issue(
-        self,
-        state: &dyn StateRead,
-        keyring: &Keyring,
-        admitted: &AuthenticatedAdmin,
-        now: UnixMillis,
-    ) -> Result<String, InvalidToken> {
-        let key = key(state, keyring).ok_or(InvalidToken)?;
-        let identity = new_identity(state, keyring, &key, admitted)?;
-        let lifetime = Lifetime { expires: self.seconds, refresh: 0, max: self.seconds };
-        let claims =
-            Claims { kind: self.kind.to_owned(), ..claims(&admitted.administrator, identity, now, lifetime) };
-        jwt::sign(&claims, &key)
+    const fn lifetime(self) -> Lifetime {
+        Lifetime { expires: self.seconds, refresh: 0, max: self.seconds }
     }
 
-    /// Verifies the token and checks that the administrator's password has not changed.
+    pub fn issue(self, node: &Node, claims: &Claims) -> Result<String, Failure> {
+        let claims = claims.renewed(self.kind, node.store().now(), self.lifetime());
+        Ok(reissue(&*node.store().view(), &node.keyring(), &claims).map_err(|_| not_ready())?.token)
+    }
+
+    /// Verifies the token and checks that the administrator's password has not changed. Its session may have ended.
     pub fn check(
         self,
         state: &dyn StateRead,
@@ -149,21 +169,8 @@ impl ScopedToken {
     ) -> Result<Claims, InvalidToken> {
         let key = key(state, keyring).ok_or(InvalidToken)?;
         let claims = jwt::verify_token_of_kind(proof, &key, now.seconds(), self.kind)?;
-        if claims.is_signed_out(state) || is_revoked(state, &claims.jti) {
-            return Err(InvalidToken);
-        }
-        let fingerprint =
-            session_fingerprint(state, keyring, &key, &claims.administrator()).ok_or(InvalidToken)?;
-        if constant_time_eq(fingerprint.as_bytes(), claims.standing.as_bytes()) {
-            Ok(claims)
-        } else {
-            Err(InvalidToken)
-        }
+        claims.has_standing(state, keyring, &key).then_some(claims).ok_or(InvalidToken)
     }
-}
-
-pub fn names(state: &dyn StateRead, keyring: &Keyring) -> Result<CookieNames, InvalidToken> {
-    Ok(CookieNames::new(&key(state, keyring).ok_or(InvalidToken)?))
 }
 
 /// Returns the names of this cluster's cookies if the request has one, even one whose session is over.
@@ -188,28 +195,7 @@ fn names_for(key: &[u8], headers: &HeaderMap) -> CookieNames {
     names
 }
 
-/// Extends a session, keeping its ID.
-pub fn renew(
-    state: &dyn StateRead,
-    keyring: &Keyring,
-    claims: &Claims,
-    now: UnixMillis,
-    lifetime: Lifetime,
-) -> Result<IssuedSession, InvalidToken> {
-    let key = key(state, keyring).ok_or(InvalidToken)?;
-    let Claims { jti, standing: fingerprint, credential, sub, token, .. } = claims.clone();
-    let identity = SessionIdentity {
-        jti,
-        fingerprint,
-        credential,
-        user_id: sub.user_id,
-        started_at: claims.started_at(),
-        token,
-    };
-    issue(&claims.administrator(), identity, &key, now, lifetime)
-}
-
-/// Reissues the token with updated claims, keeping its expiry and CSRF token.
+/// Signs the claims as they are.
 pub(crate) fn reissue(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -224,57 +210,13 @@ pub(crate) fn add_credential(
     state: &dyn StateRead,
     keyring: &Keyring,
     claims: &mut Claims,
-    current: &AuthenticatedAdmin,
+    current: Option<&SecretText>,
 ) {
     if claims.credential.is_empty()
-        && let Some(credential) = &current.credential
+        && let Some(credential) = current
         && let Some(key) = key(state, keyring)
     {
         claims.credential = credential_fingerprint(&key, credential);
-    }
-}
-
-/// The claims, other than the subject, that are preserved when a session is renewed.
-struct SessionIdentity {
-    jti: String,
-    fingerprint: String,
-    credential: String,
-    user_id: String,
-    started_at: UnixMillis,
-    token: Option<String>,
-}
-
-fn issue(
-    admin: &Administrator,
-    identity: SessionIdentity,
-    key: &[u8],
-    now: UnixMillis,
-    lifetime: Lifetime,
-) -> Result<IssuedSession, InvalidToken> {
-    let claims = claims(admin, identity, now, lifetime);
-    Ok(IssuedSession { token: jwt::sign(&claims, key)?, csrf: claims.csrf, id: claims.jti })
-}
-
-fn claims(admin: &Administrator, identity: SessionIdentity, now: UnixMillis, lifetime: Lifetime) -> Claims {
-    Claims {
-        fresh: false,
-        iat: now.seconds(),
-        began_at: identity.started_at.0,
-        jti: identity.jti,
-        kind: jwt::ACCESS_TOKEN_TYPE.to_owned(),
-        sub: Subject {
-            username: admin.login.clone(),
-            realm: admin.realm.clone(),
-            resolver: admin.resolver.as_str().to_owned(),
-            ignores_case: admin.lowercase_login.is_some(),
-            user_id: identity.user_id,
-        },
-        nbf: now.seconds(),
-        csrf: Uuid::new_v4().to_string(),
-        standing: identity.fingerprint,
-        credential: identity.credential,
-        token: identity.token,
-        exp: lifetime.expiry(identity.started_at, now),
     }
 }
 
@@ -291,15 +233,12 @@ pub struct RequestCredentials<'a> {
 }
 
 impl RequestCredentials<'_> {
-    /// Validates the session. `state` must be up to date so that no logout is missed.
-    pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, InvalidToken> {
+    /// Of a browser's two cookies, prefers one whose session is known to be alive.
+    fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, InvalidToken> {
         let names = names_for(key, self.headers);
-        let claims = names
-            .tokens(self.headers)
-            .into_iter()
-            .flatten()
-            .find_map(|token| self.check_token(token, &names, state, key, now).ok())
-            .ok_or(InvalidToken)?;
+        let tokens = names.tokens(self.headers).into_iter().flatten();
+        let valid = tokens.filter_map(|token| self.check_token(token, &names, key, now).ok());
+        let claims = valid.min_by_key(|claims| !claims.is_live(state)).ok_or(InvalidToken)?;
         Ok(Session { claims, names, is_outdated: false, may_renew: true })
     }
 
@@ -307,7 +246,6 @@ impl RequestCredentials<'_> {
         self,
         token: &str,
         names: &CookieNames,
-        state: &dyn StateRead,
         key: &[u8],
         now: UnixMillis,
     ) -> Result<Claims, InvalidToken> {
@@ -315,14 +253,7 @@ impl RequestCredentials<'_> {
         let passes_csrf = matches!(*self.method, Method::GET | Method::HEAD)
             || self.csrf_matches(&claims.csrf, names)
             || self.legacy_id.is_some_and(|id| constant_time_eq(id.as_bytes(), claims.jti.as_bytes()));
-        if !passes_csrf {
-            return Err(InvalidToken);
-        }
-        if is_revoked(state, &claims.jti) {
-            tracing::warn!(session.login = claims.sub.username, "a session token was used after logout");
-            return Err(InvalidToken);
-        }
-        Ok(claims)
+        passes_csrf.then_some(claims).ok_or(InvalidToken)
     }
 
     /// Returns true if the request came from one of our pages.
@@ -353,8 +284,21 @@ impl Claims {
         AdminSession { id: self.jti.clone(), owner, started_at: self.started_at(), token }
     }
 
-    fn is_signed_out(&self, state: &dyn StateRead) -> bool {
-        is_signed_out(state, &self.session())
+    /// `state` must be up to date, so that no sign-in or sign-out is missed.
+    pub(crate) fn is_live(&self, state: &dyn StateRead) -> bool {
+        is_live(state, &self.session())
+    }
+
+    fn has_standing(&self, state: &dyn StateRead, keyring: &Keyring, key: &[u8]) -> bool {
+        session_fingerprint(state, keyring, key, &self.administrator())
+            .is_some_and(|current| constant_time_eq(current.as_bytes(), self.standing.as_bytes()))
+    }
+
+    /// Returns the claims of another token for the same session.
+    pub(crate) fn renewed(&self, kind: &str, now: UnixMillis, lifetime: Lifetime) -> Self {
+        let (kind, csrf, exp) =
+            (kind.to_owned(), Uuid::new_v4().to_string(), lifetime.expiry(self.started_at(), now));
+        Self { iat: now.seconds(), nbf: now.seconds(), kind, csrf, exp, ..self.clone() }
     }
 
     pub fn administrator(&self) -> Administrator {

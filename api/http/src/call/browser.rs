@@ -1,27 +1,35 @@
-//! Reads and clears the cookies of all sessions that a browser can have.
+//! Sets, reads and clears the cookies of all sessions that a browser can have.
 
 use http::Method;
-use tessera_core::decide::admins::session::RevokeSession;
 use tessera_core::decide::oidc::browser::BrowserSessions;
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::secret::{SecretText, constant_time_eq};
 
 use super::Call;
 use crate::auth::cookie;
-use crate::auth::session::{self, RequestCredentials, Session};
+use crate::auth::jwt::Claims;
+use crate::auth::session::{self, IssuedSession, RequestCredentials, Session};
+use crate::error::Failure;
 use crate::reply::Reply;
 use crate::selfservice_cookie::{derive_csrf_token, page_cookie_name};
 
 impl Call {
+    /// Completes an administrator's sign-in, and sets its cookies on the reply that `reply` makes.
+    pub async fn begin_admin_session(
+        &self,
+        claims: &Claims,
+        reply: impl FnOnce(&IssuedSession) -> Reply,
+    ) -> Result<Reply, Failure> {
+        let (node, settings) = (&self.shared.node, &self.shared.settings);
+        let (issued, names) =
+            Box::pin(session::begin(node, &self.caller, claims, settings.lifetime())).await?;
+        Ok(settings.cookie_options().set(reply(&issued), &names, &issued.token, &issued.csrf))
+    }
+
     /// Needs no CSRF token, so the result must serve only to end sessions or to name their user.
     pub fn browser_sessions(&self) -> BrowserSessions {
-        let (now, lifetime) = (self.shared.node.store().now(), self.shared.settings.lifetime());
-        let admin = self.admin_session().map(|Session { claims, .. }| {
-            (
-                claims.administrator(),
-                RevokeSession { expires_at: claims.latest_expiry(now, lifetime), jti: claims.jti },
-            )
-        });
+        let admin =
+            self.admin_session().map(|Session { claims, .. }| (claims.administrator(), claims.session()));
         let [portal, oidc] =
             [SessionKind::Portal, SessionKind::Oidc].map(|kind| self.page_cookie(kind).map(SecretText::from));
         BrowserSessions { portal, oidc, admin }
@@ -65,6 +73,6 @@ impl Call {
             form_csrf: None,
             legacy_id: None,
         };
-        session::resume(&*node.store().view(), &node.keyring(), presented, node.store().now(), lifetime).ok()
+        session::verify(&*node.store().view(), &node.keyring(), presented, node.store().now(), lifetime).ok()
     }
 }

@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use maud::{Html, html};
-use tessera_api_http::auth::session::ScopedToken;
+use tessera_api_http::auth::session::{ScopedToken, claims_of};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::Area;
@@ -191,7 +191,9 @@ async fn enter_administration(call: &Call, next: &str, credentials: Credentials)
         Credentials::Passkey(passkey) => {
             let result = call.check_credentials(ADMIN_AUDIT_ACTION, AdminPasskeySignIn(passkey)).await?;
             return Ok(match result {
-                Ok(admin) => Ok(start_admin_session(call, &admin, next).await?),
+                Ok(admin) => {
+                    Ok(start_admin_session(call, &claims_of(&call.shared.node, &admin)?, next).await?)
+                }
                 Err(failure) => Err(explain(failure, true)),
             });
         }
@@ -206,9 +208,10 @@ async fn enter_administration(call: &Call, next: &str, credentials: Credentials)
         Ok(AdminLoginResult::Rejected) | Err(Failure::Refused { .. }) => return Ok(Err(FormError::Password)),
         Err(other) => return Err(other),
     };
+    let claims = claims_of(&call.shared.node, &admin)?;
     let request = SecondFactor { administrator: admin.administrator.clone(), otp: None, transaction: None };
     match call.run_as_action(ADMIN_AUDIT_ACTION, request).await? {
-        SecondFactorResult::NotNeeded(_) => return Ok(Ok(start_admin_session(call, &admin, next).await?)),
+        SecondFactorResult::NotNeeded(_) => return Ok(Ok(start_admin_session(call, &claims, next).await?)),
         SecondFactorResult::Unavailable => return Ok(Err(FormError::Outage)),
         SecondFactorResult::NoToken => return Ok(Err(FormError::NoAdminToken)),
         // No OTP was sent.
@@ -217,9 +220,8 @@ async fn enter_administration(call: &Call, next: &str, credentials: Credentials)
         }
         SecondFactorResult::Needed { .. } => {}
     }
-    let (store, keyring) = (call.shared.node.store(), call.shared.node.keyring());
-    let token = ScopedToken::FIRST_STEP.issue(&*store.view(), &keyring, &admin, store.now());
-    let Some(proof) = token.ok().and_then(|token| PasswordProof::check(call, token)) else {
+    let Some(proof) = PasswordProof::check(call, ScopedToken::FIRST_STEP.issue(&call.shared.node, &claims)?)
+    else {
         return Ok(Ok(Reply::unavailable()));
     };
     let flow = Flow::Admin { next: next.to_owned(), password: Some(proof) };

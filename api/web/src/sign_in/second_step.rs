@@ -13,7 +13,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 use tessera_texts::msg;
 
-use super::finish::promote_proof;
+use super::finish::start_admin_session;
 use super::methods::{has_method, mfa_step};
 use super::view::MfaStep;
 use crate::components::form::url_encode;
@@ -90,7 +90,7 @@ async fn go_on(call: &mut Call, flow: &Flow, progress: Progress) -> Result<Reply
         (Flow::Admin { next, password }, ..) => {
             let mut claims = password.as_ref().ok_or(NO_SESSION)?.claims.clone();
             claims.token = progress.admin_token.as_ref().map(ToString::to_string);
-            promote_proof(call, &claims, next).await
+            start_admin_session(call, &claims, next).await
         }
         (Flow::Oidc(request), ..) => proceed(call, request, progress).await,
         (_, None, Some(code)) if enroll::view::needs_no_input(&code) => {

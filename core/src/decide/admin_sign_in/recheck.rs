@@ -2,16 +2,15 @@
 
 use crate::context::{Context, Request};
 use crate::decide::admins::session::{
-    AuthenticatedAdmin, authenticated, credential_fingerprint, credential_of, find_account, revoke,
-    signing_key,
+    credential, credential_fingerprint, credential_of, find_account, signing_key,
 };
+use crate::decide::admins::stored_session;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::admin_sign_in_holds;
 use crate::decide::stored::session_check::{self, CheckedSession};
 use crate::decision::facts::{AdminSession, Administrator};
 use crate::decision::{Refusal, Stop};
 use crate::secret::{SecretText, constant_time_eq};
-use crate::time::UnixMillis;
 use crate::user::Owner;
 
 /// Runs the session check for an administrator. The caller must have the address of their request.
@@ -21,16 +20,14 @@ pub struct RevalidateAdmin {
     pub session: AdminSession,
     /// The session's [`credential_fingerprint`], or empty if it has none yet.
     pub credential: String,
-    /// The time by which all tokens issued for this session have expired.
-    pub expires_at: UnixMillis,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminStatus {
     /// The account is gone, disabled or expired, or has a new password, or the sign-in would not be granted now.
     Inactive,
-    /// Contains the data that a new login would return.
-    Active(AuthenticatedAdmin),
+    /// Contains the credential that a new login would return.
+    Active(Option<SecretText>),
 }
 
 impl Request for RevalidateAdmin {
@@ -47,7 +44,7 @@ impl Request for RevalidateAdmin {
         let Some(user) = session_check::check(cx, self, rule)? else {
             return Ok(AdminStatus::Inactive);
         };
-        authenticated(cx, &user).map(AdminStatus::Active)
+        credential(cx, &user.owner).map(AdminStatus::Active)
     }
 }
 
@@ -78,6 +75,6 @@ impl CheckedSession for RevalidateAdmin {
     }
 
     fn end(&self, cx: &mut Context<'_>) {
-        revoke(cx, &self.session.id, self.expires_at);
+        stored_session::end(cx, &self.session.id);
     }
 }

@@ -1,13 +1,12 @@
-//! Administrator login, logout and session validation. The `api` crate issues and parses the session token itself.
+//! An administrator's password check, and what their session is bound to. The `api` crate issues and parses the session token itself.
 
 use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
-use super::end_all_sessions::next_timestamp;
 use super::local_accounts::{audit_name, put_admin};
 use super::recovery::is_in_grace_period;
 use super::roles::bindings::bind_at_sign_in;
-use super::set_audit_user;
+use super::{set_audit_user, stored_session};
 use crate::algo::foreign_hash::ForeignHash;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
@@ -21,14 +20,13 @@ use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
 use crate::decide::rights::grants::{lacks_role, local_account};
 use crate::decide::stored::session_check::ask_password_version;
-use crate::decision::facts::{Administrator, Question};
+use crate::decision::facts::{AdminSession, Administrator, Question};
 use crate::decision::{LoginSubject, Stop};
-use crate::record::{EntryPoint, Key, Record, RevocationV1};
+use crate::record::{EntryPoint, Key, Record};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::secret::{Keyring, Purpose, SIGNING_KEY_NAME, SealError, SecretText, hmac_sha256};
 use crate::state::StateRead;
-use crate::time::UnixMillis;
-use crate::user::{AdminLogin as Login, Owner, ResolverSpec, Serial, UserEntry, UserId};
+use crate::user::{AdminLogin as Login, Owner, ResolverSpec, Serial, UserEntry};
 
 /// A dummy hash that is checked for unknown local administrators, so that timing does not reveal which ones exist. It
 /// has the same parameters as real hashes (argon2id, 19 MiB, 2 passes), and no known password matches it.
@@ -44,15 +42,6 @@ pub struct AdminLogin {
     pub password: SecretText,
 }
 
-/// `admin/logout`: revokes all JWTs issued for a session.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RevokeSession {
-    /// The session ID, used as the `jti` claim in all of the session's tokens.
-    pub jti: String,
-    /// The time by which all tokens issued for this session have expired.
-    pub expires_at: UnixMillis,
-}
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuthenticatedAdmin {
     pub administrator: Administrator,
@@ -60,10 +49,25 @@ pub struct AuthenticatedAdmin {
     ///
     /// `None` if the resolver did not provide it, and for local administrators, who use `session_fingerprint` instead.
     pub credential: Option<SecretText>,
-    pub user_id: UserId,
-    pub at: UnixMillis,
-    /// The second factor, once it has been checked.
-    pub token: Option<Serial>,
+    /// Its token is set once the second factor has been checked.
+    pub session: AdminSession,
+}
+
+impl AuthenticatedAdmin {
+    fn new(
+        cx: &mut Context<'_>,
+        administrator: Administrator,
+        owner: Owner,
+        credential: Option<SecretText>,
+    ) -> Self {
+        Self { session: stored_session::open(cx, &administrator, owner), administrator, credential }
+    }
+
+    #[must_use]
+    pub fn with_token(mut self, token: Option<Serial>) -> Self {
+        self.session.token = token;
+        self
+    }
 }
 
 impl Request for AdminLogin {
@@ -189,9 +193,7 @@ impl AdminLogin {
         checked_accounts: &mut Vec<[u8; 16]>,
     ) -> Result<Option<AuthenticatedAdmin>, Stop> {
         if is_local_admin_resolver(spec) {
-            let user_id = UserId::from(self.login.as_str());
-            let owner = Owner { resolver: spec.clone(), user_id: user_id.clone() };
-            let at = next_timestamp(cx, &owner);
+            let owner = local_account(&self.login);
             cx.subjects.insert(LoginSubject::User(owner.clone()));
             if !is_admitted(cx, &owner) {
                 return Ok(None);
@@ -202,13 +204,9 @@ impl AdminLogin {
                 realm: ADMIN_REALM.to_owned(),
                 resolver: spec.clone(),
             };
-            return Ok(self.local_password_matches(cx)?.then_some(AuthenticatedAdmin {
-                administrator,
-                credential: None,
-                user_id,
-                at,
-                token: None,
-            }));
+            return Ok(self
+                .local_password_matches(cx)?
+                .then(|| AuthenticatedAdmin::new(cx, administrator, owner, None)));
         }
         let UserLookup::Entry(entry) = user_by_login(cx, spec, &self.login)? else { return Ok(None) };
         let owner = entry.account_in(spec);
@@ -222,7 +220,6 @@ impl AdminLogin {
             block_reason.record_for(cx, [owner]);
             return Ok(None);
         }
-        let at = next_timestamp(cx, &owner);
         // Read the stored credential before checking the password. That way, if the password changes in between, the
         // session ends immediately instead of surviving the change.
         let credential = credential(cx, &owner)?;
@@ -234,13 +231,8 @@ impl AdminLogin {
             cx.verified_subject = Some(LoginSubject::User(owner.clone()));
             bind_at_sign_in(cx, name_of(spec), &entry);
         }
-        Ok(is_correct.then(|| AuthenticatedAdmin {
-            administrator: administrator_from_entry(&entry, &self.login, spec),
-            credential,
-            user_id: owner.user_id,
-            at,
-            token: None,
-        }))
+        let administrator = administrator_from_entry(&entry, &self.login, spec);
+        Ok(is_correct.then(|| AuthenticatedAdmin::new(cx, administrator, owner, credential)))
     }
 
     /// Verifies the password of a migrated administrator. If it is correct, replaces the old server's hash with
@@ -295,26 +287,6 @@ pub(crate) fn administrator_from_entry(
     }
 }
 
-impl Request for RevokeSession {
-    type Reply = ();
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        revoke(cx, &self.jti, self.expires_at);
-        cx.audit.success = true;
-        Ok(())
-    }
-}
-
-pub(crate) fn revoke(cx: &mut Context<'_>, jti: &str, expires_at: UnixMillis) {
-    cx.view.put(Key::Revocation(jti.into()), Record::Revocation(RevocationV1 { expires_at }));
-}
-
-/// Returns true if the session with this id was logged out.
-#[must_use]
-pub fn is_revoked(state: &dyn StateRead, jti: &str) -> bool {
-    state.record(&Key::Revocation(jti.into())).is_some()
-}
-
 /// Returns a fingerprint that changes whenever the administrator's sessions must be invalidated.
 ///
 /// Returns `None` if the administrator was removed or their resolver is no longer in the admin realm.
@@ -360,23 +332,17 @@ pub(crate) fn admit_without_password(
     if !is_local_admin_resolver(&user.owner.resolver) {
         bind_at_sign_in(cx, name_of(&user.owner.resolver), &user.entry);
     }
-    Ok(AuthenticatedAdmin { at: next_timestamp(cx, &user.owner), ..authenticated(cx, user)? })
-}
-
-pub(crate) fn authenticated(cx: &mut Context<'_>, user: &KnownUser) -> Result<AuthenticatedAdmin, Stop> {
-    let is_local = is_local_admin_resolver(&user.owner.resolver);
-    Ok(AuthenticatedAdmin {
-        administrator: administrator_from_entry(&user.entry, &user.submitted_login, &user.owner.resolver),
-        credential: if is_local { None } else { credential(cx, &user.owner)? },
-        user_id: user.owner.user_id.clone(),
-        at: cx.facts.now,
-        token: None,
-    })
+    let administrator = administrator_from_entry(&user.entry, &user.submitted_login, &user.owner.resolver);
+    let credential = credential(cx, &user.owner)?;
+    Ok(AuthenticatedAdmin::new(cx, administrator, user.owner.clone(), credential))
 }
 
 /// Returns a value that changes when the user ID changes, or when the password changes (if the resolver can detect
 /// that).
-fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
+pub(crate) fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
+    if is_local_admin_resolver(&owner.resolver) {
+        return Ok(None);
+    }
     Ok(ask_password_version(cx, owner)?.map(|version| credential_of(owner, &version)))
 }
 

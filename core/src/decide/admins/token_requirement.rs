@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::end_all_sessions::sign_out;
 use super::roles::store::resulting_policies;
+use super::stored_session::sign_out;
 use crate::context::Context;
 use crate::decide::person::factor::{confirmed_tokens, is_factor};
 use crate::decide::rights::grants::{local_account, local_admins, local_identity};

@@ -8,11 +8,11 @@ use super::session;
 use crate::audit::account::account_of;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
-use crate::decide::admins::session::RevokeSession;
+use crate::decide::admins::stored_session::{EndSession, check_live, is_live};
 use crate::decide::selfservice::sign_in::SignInFailure;
 use crate::decide::stored::sessions::{self, SessionKind};
 use crate::decision::Stop;
-use crate::decision::facts::Administrator;
+use crate::decision::facts::{AdminSession, Administrator};
 use crate::record::{Key, SessionStage, SessionV1, UserSession};
 use crate::secret::SecretText;
 use crate::state::StateRead;
@@ -23,8 +23,8 @@ use crate::time::UnixMillis;
 pub struct BrowserSessions {
     pub portal: Option<SecretText>,
     pub oidc: Option<SecretText>,
-    /// A session whose cookie the caller has verified.
-    pub admin: Option<(Administrator, RevokeSession)>,
+    /// A session whose cookie the caller has verified. It may have ended.
+    pub admin: Option<(Administrator, AdminSession)>,
 }
 
 impl BrowserSessions {
@@ -43,17 +43,18 @@ impl BrowserSessions {
                 || matches!(&session, UserSession::Oidc(oidc) if !oidc.earlier.is_empty());
             (is_complete && now < session.base().expires_at).then(|| session.base().login.to_string())
         });
-        user.into_iter().chain(self.admin_login()).collect()
+        user.into_iter().chain(self.admin_login(state)).collect()
     }
 
     /// Like [`Self::signed_in`], but an unfinished sign-in counts too.
     pub(super) fn login(&self, cx: &mut Context<'_>) -> Option<String> {
         let user = self.user_sessions().find_map(|(_, id)| sessions::get_unexpired(cx, &Key::Session(id)));
-        user.map(|session| session.login.to_string()).or_else(|| self.admin_login())
+        user.map(|session| session.login.to_string()).or_else(|| self.admin_login(cx.view.untracked_state()))
     }
 
-    fn admin_login(&self) -> Option<String> {
-        self.admin.as_ref().map(|(admin, _)| admin.login.clone())
+    fn admin_login(&self, state: &dyn StateRead) -> Option<String> {
+        let (admin, _) = self.admin.as_ref().filter(|(_, session)| is_live(state, session))?;
+        Some(admin.login.clone())
     }
 
     /// Ends all of them. The audit row succeeds if there was one.
@@ -63,9 +64,12 @@ impl BrowserSessions {
                 audit_sign_out(cx, &ended);
             }
         }
-        let Some((admin, revocation)) = &self.admin else { return Ok(()) };
+        let Some((admin, session)) = self.admin.as_ref().filter(|(_, session)| check_live(cx, session))
+        else {
+            return Ok(());
+        };
         cx.audit.administrator = audit_name(admin).into();
-        revocation.decide(cx)
+        EndSession(session.id.clone()).decide(cx)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Storage for users' sessions.
+//! Storage for sessions.
 
 use std::sync::Arc;
 
@@ -20,6 +20,10 @@ use crate::user::{Owner, Serial};
 /// for a complete session in the portal.
 const SESSIONS_MAX: usize = 16;
 
+/// The most users for whom a transaction depends on there being no session. That keeps it small enough for one log entry.
+const PRECONDITIONS_MAX: usize = 4000;
+const ADMIN_PREFIX: &str = "admin ";
+
 /// The kind of a session. Each kind has its own rules, so a secret is valid only for the kind it was issued for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SessionKind {
@@ -32,7 +36,7 @@ pub enum SessionKind {
     Oidc,
     /// An unfinished sign-in to an application while it sets up a second factor, under the portal's rules.
     Setup,
-    /// An administrator's sign-in between its steps. It is never stored.
+    /// An administrator's sign-in between its steps, whose progress is never stored.
     Admin,
 }
 
@@ -61,6 +65,15 @@ impl SessionKind {
         let hash = Sha256::new().chain_update(prefix).chain_update(secret.expose()).finalize();
         HEXLOWER.encode(&hash).into()
     }
+}
+
+/// Returns the key of an administrator's session, which shows its kind.
+pub(crate) fn admin_key(id: &str) -> Key {
+    Key::Session(format!("{ADMIN_PREFIX}{}", SessionKind::Admin.id(&id.into())).into())
+}
+
+pub(crate) fn is_admin_key(key: &Key) -> bool {
+    matches!(key, Key::Session(id) if id.starts_with(ADMIN_PREFIX))
 }
 
 /// The secret of a new session, for a cookie or a link.
@@ -101,7 +114,8 @@ pub(crate) fn issue(
 /// Makes room for a session and generates its secret.
 pub(crate) fn allocate(cx: &mut Context<'_>, kind: SessionKind, session: &SessionV1) -> IssuedSession {
     let mut others = Vec::new();
-    for key in cx.view.index(&IndexKey::SessionsOfOwner(session.owner.clone())) {
+    let keys = cx.view.index(&IndexKey::SessionsOfOwner(session.owner.clone()));
+    for key in keys.into_iter().filter(|key| !is_admin_key(key)) {
         // The index guards the count. A precondition for each session would make up most of the transaction.
         let Some((other, _)) = cx.view.peek(&key).and_then(Record::into_session) else { continue };
         let (is_oidc, other) = (matches!(other, UserSession::Oidc(_)), other.base());
@@ -199,8 +213,21 @@ pub(crate) fn has_password(cx: &mut Context<'_>, key: &Key) -> bool {
     proof(cx, key).is_some_and(|proof| proof.has_password)
 }
 
-/// Returns a user's unexpired sessions and enrollment links.
+/// Returns a user's unexpired sessions and enrollment links, but not their sessions as an administrator.
 pub(crate) fn list_by_owner(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Key, Arc<SessionV1>)> {
     let keys = cx.view.index(&IndexKey::SessionsOfOwner(owner.clone()));
-    keys.into_iter().filter_map(|key| get_unexpired(cx, &key).map(|session| (key, session))).collect()
+    list(cx, keys)
+}
+
+/// Like [`list_by_owner`], for keys from the index.
+pub(crate) fn list(cx: &mut Context<'_>, keys: Vec<Key>) -> Vec<(Key, Arc<SessionV1>)> {
+    let own = keys.into_iter().filter(|key| !is_admin_key(key));
+    own.filter_map(|key| get_unexpired(cx, &key).map(|session| (key, session))).collect()
+}
+
+/// Returns the keys of all sessions of one user, when this many `users` are signed out together.
+pub(crate) fn keys_for_sign_out(cx: &mut Context<'_>, owner: &Owner, users: usize) -> Vec<Key> {
+    let index = IndexKey::SessionsOfOwner(owner.clone());
+    let is_tracked = users <= PRECONDITIONS_MAX || cx.view.untracked_state().index_len(&index) > 0;
+    if is_tracked { cx.view.index(&index) } else { Vec::new() }
 }

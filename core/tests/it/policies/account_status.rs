@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tessera_core::decide::admin_sign_in::recheck::{AdminStatus, RevalidateAdmin};
-use tessera_core::decide::admins::end_all_sessions::is_signed_out;
 use tessera_core::decide::admins::session::AdminLogin;
+use tessera_core::decide::admins::stored_session::is_live;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
@@ -16,12 +16,10 @@ use tessera_core::decide::selfservice::sign_in::{
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::decide::tokens::lifecycle::Remove;
-use tessera_core::decision::facts::AdminSession;
 use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::record::{Key, Parameter, RealmV1, Record, ResolverKind, ResolverV1};
 use tessera_core::resolver::resolver_name::{is_active_directory, spec};
 use tessera_core::time::UnixMillis;
-use tessera_core::user::Owner;
 use tessera_core::user::account::AccountRestriction;
 use tessera_core::user::{AccountStatus, ResolverSpec};
 
@@ -234,20 +232,16 @@ fn administrators_cannot_sign_in_or_keep_their_session() {
     let mut site = Site::with_directory();
     let login = AdminLogin { login: "dora".to_owned(), password: "pw-dora".into() };
     let admin = site.state.run(&login).unwrap().unwrap();
-    let owner = Owner { resolver: admin.administrator.resolver.clone(), user_id: admin.user_id };
-    let session = AdminSession { id: "one".to_owned(), owner, started_at: admin.at, token: None };
-    let other = AdminSession { id: "other".to_owned(), ..session.clone() };
-    let expires_at = site.state.now.plus_seconds(60);
+    let other = site.state.run(&login).unwrap().unwrap().session;
     let recheck = RevalidateAdmin {
         administrator: admin.administrator,
-        session,
+        session: admin.session,
         credential: String::new(),
-        expires_at,
     };
     assert!(matches!(site.state.run(&recheck), Ok(AdminStatus::Active(_))));
     site.set_account_statuses(DISABLED);
     assert_eq!(site.state.run(&recheck), Ok(AdminStatus::Inactive));
-    assert!(is_signed_out(&site.state, &other));
+    assert!(!is_live(&site.state, &other));
     assert_eq!(site.state.run(&login), Ok(None));
     assert_eq!(site.reason(), DISABLED_MESSAGE);
 }

@@ -1,12 +1,11 @@
 //! Administrators need a token, apart from the first Owner and exempt accounts.
 
-use tessera_core::decide::admins::end_all_sessions::is_signed_out;
+use tessera_core::decide::admins::stored_session::is_live;
 use tessera_core::decide::cluster::restore::Restore;
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::decision::facts::AdminSession;
 use tessera_core::record::Key;
-use tessera_core::user::Owner;
 
 use super::*;
 
@@ -25,6 +24,10 @@ fn second_step(state: &mut TestState, login: &str, otp: &str) -> SecondFactorRes
         state.run(&SecondFactor { administrator, otp: Some(otp.into()), transaction: None }).unwrap();
     as_local(state, "admin");
     result
+}
+
+fn session_of(state: &mut TestState, login: &str) -> AdminSession {
+    state.run(&AdminLogin { login: login.into(), password: LOCAL_PASSWORD.into() }).unwrap().unwrap().session
 }
 
 fn password_suffices(state: &mut TestState, login: &str) -> bool {
@@ -125,16 +128,10 @@ fn the_last_local_owner_who_can_sign_in_stays() {
 #[test]
 fn the_first_token_ends_the_other_sessions() {
     let mut state = cluster();
-    let resolver = state.caller.administrator.clone().unwrap().resolver;
-    let [own, other] = ["own", "other"].map(|id| AdminSession {
-        token: None,
-        id: id.into(),
-        owner: Owner { resolver: resolver.clone(), user_id: "admin".into() },
-        started_at: state.now,
-    });
+    let [own, other] = [(); 2].map(|()| session_of(&mut state, "admin"));
     state.caller.session = Some(own.clone());
     enroll(&mut state, "A", "admin@linotp_admins").unwrap();
-    assert!(is_signed_out(&state, &other) && !is_signed_out(&state, &own));
+    assert!(!is_live(&state, &other) && is_live(&state, &own));
 }
 
 #[test]
@@ -144,11 +141,9 @@ fn a_session_ends_when_its_exemption_is_withdrawn_or_narrowed() {
     {
         let mut state = prepared();
         state.run(&exemption("eve", "linotp_admins")).unwrap();
-        let resolver = state.caller.administrator.clone().unwrap().resolver;
-        let owner = Owner { resolver, user_id: "eve".into() };
-        let session = AdminSession { id: "eves".into(), owner, started_at: state.now, token: None };
+        let session = session_of(&mut state, "eve");
         state.run(&SetPolicy { client: Some(client.into()), ..exemption(users, "linotp_admins") }).unwrap();
-        assert_eq!(is_signed_out(&state, &session), has_ended, "{users} {client}");
+        assert_eq!(!is_live(&state, &session), has_ended, "{users} {client}");
     }
 }
 

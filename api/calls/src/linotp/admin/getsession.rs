@@ -40,7 +40,7 @@ pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
     };
     let challenge = HeaderValue::from_static("Basic realm=\"LinOTP2 admin area\"");
     Ok(match admin {
-        Ok(admin) => start_session(&call, &admin, true),
+        Ok(admin) => start_session(&call, &admin, true).await?,
         Err(rejection) => login_rejected(rejection).header(WWW_AUTHENTICATE, challenge),
     })
 }

@@ -54,7 +54,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         match sign_in(&call, call.params.text("username").unwrap_or_default(), (password, None), second)
             .await?
         {
-            Ok(admitted) => start_session(&call, &admitted, false),
+            Ok(admitted) => start_session(&call, &admitted, false).await?,
             Err(why) => login_rejected(why),
         },
     )
@@ -81,7 +81,7 @@ pub(crate) async fn sign_in(
         SecondFactor { administrator: admin.administrator.clone(), otp, transaction: transaction.flatten() };
     Ok(match call.run(request).await? {
         SecondFactorResult::NotNeeded(_) => Ok(admin),
-        SecondFactorResult::Accepted(_, serial) => Ok(AuthenticatedAdmin { token: Some(serial), ..admin }),
+        SecondFactorResult::Accepted(_, serial) => Ok(admin.with_token(Some(serial))),
         SecondFactorResult::Rejected => Err(BAD_CREDENTIALS),
         SecondFactorResult::Unavailable => return Err(outage()),
         SecondFactorResult::NoToken => Err(NEEDS_TOKEN),
@@ -124,20 +124,17 @@ pub(super) fn login_rejected(rejection: Rejection) -> Reply {
         .outcome(ReplyOutcome::Rejected)
 }
 
-pub(super) fn start_session(call: &Call, admin: &AuthenticatedAdmin, is_legacy: bool) -> Reply {
-    let shared = &call.shared;
-    let (state, now) = (shared.node.store().view(), shared.node.store().now());
-    match session::begin(&*state, &shared.node.keyring(), admin, now, shared.settings.lifetime()) {
-        Ok((issued, names)) => {
-            let detail = Message::new(format!("Login successful for {}", admin.administrator.login));
-            let reply = reply::success(true, 1, Some(detail));
-            let reply = if is_legacy {
-                shared.settings.cookie_options().set_legacy_cookie(reply, &issued.id)
-            } else {
-                reply
-            };
-            shared.settings.cookie_options().set(reply, &names, &issued.token, &issued.csrf)
-        }
-        Err(_) => Reply::unavailable(),
-    }
+pub(super) async fn start_session(
+    call: &Call,
+    admin: &AuthenticatedAdmin,
+    is_legacy: bool,
+) -> Result<Reply, Failure> {
+    let detail = Message::new(format!("Login successful for {}", admin.administrator.login));
+    let reply = reply::success(true, 1, Some(detail));
+    let claims = session::claims_of(&call.shared.node, admin)?;
+    call.begin_admin_session(&claims, |issued| match is_legacy {
+        true => call.shared.settings.cookie_options().set_legacy_cookie(reply, &issued.id),
+        false => reply,
+    })
+    .await
 }

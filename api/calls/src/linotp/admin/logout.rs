@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, Reply};
-use tessera_core::decide::admins::session::RevokeSession;
+use tessera_core::decide::admins::stored_session::EndSession;
 use tessera_core::decision::Refusal;
 
 pub(crate) const LOGOUT: Doc =
@@ -21,7 +21,6 @@ pub(crate) async fn logout(mut call: Call) -> Result<Reply, Failure> {
     let reply = reply::success(true, 1, Some(Message::new("Logout successful")));
     // An API key has no session.
     let Some(Session { claims, names, .. }) = call.session.take() else { return Ok(reply) };
-    let expires_at = claims.latest_expiry(call.shared.node.store().now(), call.shared.settings.lifetime());
-    call.run(RevokeSession { jti: claims.jti, expires_at }).await?;
+    call.run(EndSession(claims.jti)).await?;
     Ok(cookie::clear(reply, &names))
 }

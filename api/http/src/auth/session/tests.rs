@@ -13,10 +13,10 @@ const KEY: &[u8] = &[7; 32];
 const NOW: UnixMillis = UnixMillis::from_seconds(1_000_000);
 const LIFETIME: Lifetime = Lifetime { expires: 1800, refresh: 300, max: 43_200 };
 
-/// A state with at most one revoked session.
-struct RevocationState(Option<String>);
+/// A state with at most one session that has ended.
+struct EndedSession(Option<String>);
 
-impl StateRead for RevocationState {
+impl StateRead for EndedSession {
     fn record(&self, key: &Key) -> Option<Slot> {
         let revoked = matches!(key, Key::Revocation(jti) if self.0.as_deref() == Some(jti));
         let record = Record::Revocation(RevocationV1 { expires_at: NOW });
@@ -47,15 +47,18 @@ fn admin() -> Administrator {
     }
 }
 
-fn identity() -> SessionIdentity {
-    SessionIdentity {
-        token: None,
-        jti: "a session".to_owned(),
-        fingerprint: String::new(),
-        credential: String::new(),
-        user_id: String::new(),
-        started_at: NOW,
-    }
+fn claims(login: &str, id: &str, now: UnixMillis, lifetime: Lifetime) -> Claims {
+    let Administrator { realm, resolver, .. } = admin();
+    let subject = serde_json::json!({ "username": login, "realm": realm, "resolver": resolver.as_str() });
+    let started = serde_json::json!({
+        "fresh": false, "iat": 0, "nbf": 0, "began_at": NOW.0, "jti": id, "type": "", "csrf": "", "sub": subject,
+    });
+    serde_json::from_value::<Claims>(started).unwrap().renewed(jwt::ACCESS_TOKEN_TYPE, now, lifetime)
+}
+
+fn issue(login: &str, lifetime: Lifetime) -> IssuedSession {
+    let claims = claims(login, login, NOW, lifetime);
+    IssuedSession { token: jwt::sign(&claims, KEY).unwrap(), csrf: claims.csrf, id: claims.jti }
 }
 
 fn headers(issued: &IssuedSession, csrf: Option<&str>) -> HeaderMap {
@@ -69,12 +72,7 @@ fn headers(issued: &IssuedSession, csrf: Option<&str>) -> HeaderMap {
 }
 
 #[track_caller]
-fn is_accepted(
-    method: &Method,
-    headers: &HeaderMap,
-    form_csrf: Option<&str>,
-    state: &RevocationState,
-) -> bool {
+fn is_accepted(method: &Method, headers: &HeaderMap, form_csrf: Option<&str>, state: &EndedSession) -> bool {
     match (RequestCredentials { method, headers, form_csrf, legacy_id: None }).check(state, KEY, NOW) {
         Ok(session) => session.claims.administrator() == admin(),
         Err(InvalidToken) => false,
@@ -83,63 +81,49 @@ fn is_accepted(
 
 #[test]
 fn unsafe_methods_require_the_csrf_token() {
-    let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
-    let no_revocations = RevocationState(None);
+    let issued = issue("admin", LIFETIME);
+    let none_ended = EndedSession(None);
     let bare = headers(&issued, None);
-    assert!(is_accepted(&Method::GET, &bare, None, &no_revocations));
-    assert!(!is_accepted(&Method::POST, &bare, None, &no_revocations));
-    assert!(!is_accepted(&Method::DELETE, &bare, None, &no_revocations));
-    assert!(is_accepted(&Method::POST, &headers(&issued, Some(&issued.csrf)), None, &no_revocations));
-    assert!(is_accepted(&Method::POST, &bare, Some(&issued.csrf), &no_revocations));
-    assert!(!is_accepted(
-        &Method::POST,
-        &headers(&issued, Some("wrong")),
-        Some(&issued.csrf),
-        &no_revocations
-    ));
-    assert!(!is_accepted(&Method::POST, &bare, Some(""), &no_revocations));
-    assert!(!is_accepted(&Method::GET, &HeaderMap::new(), None, &no_revocations));
+    assert!(is_accepted(&Method::GET, &bare, None, &none_ended));
+    assert!(!is_accepted(&Method::POST, &bare, None, &none_ended));
+    assert!(!is_accepted(&Method::DELETE, &bare, None, &none_ended));
+    assert!(is_accepted(&Method::POST, &headers(&issued, Some(&issued.csrf)), None, &none_ended));
+    assert!(is_accepted(&Method::POST, &bare, Some(&issued.csrf), &none_ended));
+    assert!(!is_accepted(&Method::POST, &headers(&issued, Some("wrong")), Some(&issued.csrf), &none_ended));
+    assert!(!is_accepted(&Method::POST, &bare, Some(""), &none_ended));
+    assert!(!is_accepted(&Method::GET, &HeaderMap::new(), None, &none_ended));
 }
 
 #[test]
-fn cluster_specific_cookie_is_read_first() {
-    let eve = Administrator { login: "eve".to_owned(), ..admin() };
-    let mut headers = headers(&issue(&eve, identity(), KEY, NOW, LIFETIME).unwrap(), None);
-    let token = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap().token;
+fn cluster_specific_cookie_is_read_first_unless_its_session_has_ended() {
+    let mut headers = headers(&issue("eve", LIFETIME), None);
     let [own, _] = CookieNames::new(KEY).cluster_specific_names();
-    headers.append(COOKIE, HeaderValue::from_str(&format!("{own}={token}")).unwrap());
-    assert!(is_accepted(&Method::GET, &headers, None, &RevocationState(None)));
-}
-
-#[test]
-fn a_revoked_session_is_refused() {
-    let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
-    let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
-    assert!(!is_accepted(&Method::GET, &headers(&issued, None), None, &RevocationState(Some(claims.jti))));
-    assert!(is_accepted(
-        &Method::GET,
-        &headers(&issued, None),
-        None,
-        &RevocationState(Some("other".to_owned()))
-    ));
+    headers
+        .append(COOKIE, HeaderValue::from_str(&format!("{own}={}", issue("admin", LIFETIME).token)).unwrap());
+    for (ended, is_admin) in [(None, true), (Some("eve"), true), (Some("admin"), false)] {
+        assert_eq!(
+            is_accepted(&Method::GET, &headers, None, &EndedSession(ended.map(str::to_owned))),
+            is_admin
+        );
+    }
 }
 
 #[test]
 fn sessions_are_renewed_only_near_expiry() {
-    let issued = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
+    let issued = issue("admin", LIFETIME);
     let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
     assert_eq!(claims.exp, Some(1_001_800));
     assert!(!claims.needs_renewal(NOW.plus_seconds(1500), LIFETIME));
     assert!(claims.needs_renewal(NOW.plus_seconds(1501), LIFETIME));
     assert!(!claims.needs_renewal(NOW.plus_seconds(1799), Lifetime { refresh: 0, ..LIFETIME }));
-    let non_expiring = issue(&admin(), identity(), KEY, NOW, Lifetime { expires: 0, ..LIFETIME }).unwrap();
+    let non_expiring = issue("admin", Lifetime { expires: 0, ..LIFETIME });
     let claims = jwt::verify(&non_expiring.token, KEY, NOW.seconds()).unwrap();
     assert!(claims.exp.is_none() && !claims.needs_renewal(NOW.plus_seconds(1 << 40), LIFETIME));
 }
 
 #[test]
 fn renewal_does_not_extend_the_absolute_lifetime() {
-    let renew_after = |seconds: u64| claims(&admin(), identity(), NOW.plus_seconds(seconds), LIFETIME);
+    let renew_after = |seconds: u64| claims("admin", "a", NOW.plus_seconds(seconds), LIFETIME);
     assert_eq!(renew_after(40_000).exp, Some(1_041_800));
     assert!(renew_after(40_000).needs_renewal(NOW.plus_seconds(41_700), LIFETIME));
     let last = renew_after(43_000);

@@ -140,22 +140,16 @@ async fn invite(call: &Call, holder: HolderParams) -> Result<Option<Reply>, Fail
 
 /// Starts a new session, because changing the password ended the current one.
 async fn sign_in_again(call: &Call, request: AdminLogin) -> Result<Reply, Failure> {
-    let Some(mut admin) = call.run_as_action("admin/login", request).await? else {
+    let Some(admin) = call.run_as_action("admin/login", request).await? else {
         return Ok(see_other("/manage/login"));
     };
-    admin.token = call.caller.session.as_ref().and_then(|session| session.token.clone());
+    let admin = admin.with_token(call.caller.session.as_ref().and_then(|session| session.token.clone()));
     let shared = &call.shared;
     let rights = shared.node.rights_of(&call.caller).await?.unwrap_or_default();
     let page = if rights.has_right_in_any_realm("system/read") { PAGE } else { Section::Dashboard.url() };
-    let (state, now) = (shared.node.store().view(), shared.node.store().now());
-    Ok(match session::begin(&*state, &shared.node.keyring(), &admin, now, shared.settings.lifetime()) {
-        Ok((issued, names)) => {
-            let flash = Flash::new("password", &admin.administrator.login);
-            let redirect = flash.redirect_in_session(&issued.csrf, page);
-            shared.settings.cookie_options().set(redirect, &names, &issued.token, &issued.csrf)
-        }
-        Err(_) => see_other("/manage/login"),
-    })
+    let flash = Flash::new("password", &admin.administrator.login);
+    let claims = session::claims_of(&shared.node, &admin)?;
+    call.begin_admin_session(&claims, |issued| flash.redirect_in_session(&issued.csrf, page)).await
 }
 
 async fn render_page(

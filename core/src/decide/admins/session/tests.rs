@@ -2,11 +2,11 @@ use std::sync::Arc;
 
 use super::*;
 use crate::decide::admin_sign_in::recheck::{AdminStatus, RevalidateAdmin};
+use crate::decide::admins::stored_session::{EndSession, is_live};
 use crate::decide::cluster::bootstrap::Bootstrap;
 use crate::decide::fixtures::{root_admin, state_with_admins};
 use crate::decide::test_state::TestState;
 use crate::decision::Refusal;
-use crate::decision::facts::AdminSession;
 use crate::decision::facts::Answer;
 use crate::record::RealmV1;
 use crate::user::RealmName;
@@ -94,18 +94,13 @@ fn password_is_checked_even_for_unknown_local_admin() {
 }
 
 #[test]
-fn revoked_session_is_rejected_until_it_expires() {
+fn a_session_is_stored_until_it_is_ended() {
     let mut state = state();
-    assert!(!is_revoked(&state, "a"));
-    let expires_at = state.now.plus_seconds(1800);
-    state.run(&RevokeSession { jti: "a".into(), expires_at }).unwrap();
-    assert!(is_revoked(&state, "a") && !is_revoked(&state, "b"));
-    let removal =
-        crate::decide::cluster::expired_records::RemoveExpired { keys: vec![Key::Revocation("a".into())] };
-    assert_eq!(state.run(&removal), Ok(0));
-    state.now = expires_at;
-    assert_eq!(state.run(&removal), Ok(1));
-    assert!(!is_revoked(&state, "a"));
+    let [one, other] =
+        [(); 2].map(|()| state.run(&login("alice", "alice-password")).unwrap().unwrap().session);
+    state.run(&EndSession(one.id.clone())).unwrap();
+    assert!(!is_live(&state, &one) && is_live(&state, &other));
+    assert!(!is_live(&state, &AdminSession { id: "never stored".to_owned(), ..other }));
 }
 
 #[test]
@@ -130,17 +125,15 @@ fn fingerprint_tracks_password_and_account() {
     );
 }
 
-fn session_of(state: &mut TestState, admin: &AuthenticatedAdmin, id: &str) -> RevalidateAdmin {
+fn session_of(state: &mut TestState, admin: &AuthenticatedAdmin) -> RevalidateAdmin {
     let key = [7; 32];
     let secret = state.keyring.seal(Purpose::Cluster, SIGNING_KEY_NAME, &key, [0; 12]).unwrap();
     let record = Record::ClusterSecret(Arc::new(crate::record::ClusterSecretV1 { secret }));
     state.put(Key::ClusterSecret(SIGNING_KEY_NAME.into()), record);
-    let owner = Owner { resolver: admin.administrator.resolver.clone(), user_id: admin.user_id.clone() };
     RevalidateAdmin {
         administrator: admin.administrator.clone(),
-        session: AdminSession { id: id.to_owned(), owner, started_at: admin.at, token: None },
+        session: admin.session.clone(),
         credential: credential_fingerprint(&key, admin.credential.as_ref().unwrap()),
-        expires_at: state.now.plus_seconds(1800),
     }
 }
 
@@ -156,12 +149,12 @@ fn a_session_ends_for_good_with_its_account_or_password() {
     for (number, change) in changes.into_iter().enumerate() {
         let mut state = state();
         let admin = state.run(&login("alice", "alice-password")).unwrap().unwrap();
-        let session = session_of(&mut state, &admin, "a");
-        assert_eq!(state.run(&session), Ok(AdminStatus::Active(admin)));
+        let session = session_of(&mut state, &admin);
+        assert_eq!(state.run(&session), Ok(AdminStatus::Active(admin.credential)));
         let index = state.directory.iter().position(|user| user.entry.login == "alice").unwrap();
         change(&mut state, index);
         assert_eq!(state.run(&session), Ok(AdminStatus::Inactive), "{number}");
-        assert!(is_revoked(&state, "a"), "{number}");
+        assert!(!is_live(&state, &session.session), "{number}");
     }
 }
 
@@ -169,10 +162,10 @@ fn a_session_ends_for_good_with_its_account_or_password() {
 fn an_outage_ends_no_session() {
     let mut state = state();
     let admin = state.run(&login("alice", "alice-password")).unwrap().unwrap();
-    let session = session_of(&mut state, &admin, "a");
+    let session = session_of(&mut state, &admin);
     state.unavailable_resolvers.insert(TestState::spec("staff"));
     assert!(matches!(state.run(&session), Err(Refusal::Unavailable(_))));
-    assert!(!is_revoked(&state, "a"));
+    assert!(is_live(&state, &session.session));
 }
 
 #[test]
@@ -182,9 +175,9 @@ fn revalidation_returns_the_canonical_login() {
     Arc::make_mut(&mut state.directory.last_mut().unwrap().entry).ignores_case = true;
     let admin = state.run(&login("eve", "eve-password")).unwrap().unwrap();
     assert_eq!(admin.administrator.lowercase_login.as_deref(), Some("eve"));
-    let mut session = session_of(&mut state, &admin, "a");
+    let mut session = session_of(&mut state, &admin);
     (session.administrator.login, session.administrator.lowercase_login) = ("EVE".to_owned(), None);
-    assert_eq!(state.run(&session), Ok(AdminStatus::Active(admin)));
+    assert_eq!(state.run(&session), Ok(AdminStatus::Active(admin.credential)));
 }
 
 #[test]

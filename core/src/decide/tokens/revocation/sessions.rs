@@ -1,20 +1,15 @@
 //! Ends user sessions, and cancels the enrollment links and enrollments that were created in those sessions.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use crate::context::Context;
-use crate::decide::admins::end_all_sessions::sign_out;
-use crate::decide::stored::sessions::{get_unexpired, list_by_owner, proof, update};
+use crate::decide::admins::stored_session::sign_out;
+use crate::decide::stored::sessions::{get_unexpired, keys_for_sign_out, list, list_by_owner, proof, update};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::tokens::pending::{EnrollmentOrigin, is_pending};
-use crate::record::{IndexKey, Key, SessionStage, SessionV1, TokenV1};
+use crate::record::{IndexKey, SessionStage, TokenV1};
 use crate::state::stored_tokens;
 use crate::user::{Owner, Serial};
-
-/// Maximum number of "this user has no sessions" preconditions per transaction. The limit keeps the transaction small
-/// enough for one log entry.
-const PRECONDITIONS_MAX: usize = 4000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LinkScope {
@@ -47,7 +42,8 @@ pub(super) fn end_sessions_of_users(
         .and_then(|key| get_unexpired(cx, key))
         .and_then(|session| session.enrolling_token.clone());
     for owner in users {
-        for (key, session) in sessions_of(cx, owner, users.len() <= PRECONDITIONS_MAX) {
+        let keys = keys_for_sign_out(cx, owner, users.len());
+        for (key, session) in list(cx, keys) {
             let is_link = session.stage == SessionStage::Invited && session.confirmed_at.is_none();
             let is_exempt = |serial: &Serial| {
                 own_token.as_ref() == Some(serial)
@@ -80,17 +76,14 @@ pub(super) fn end_sessions_of_users(
 /// Ends the sessions that this token has verified, except the caller's own.
 pub(super) fn end_sessions_of_token(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     let Some(owner) = &token.owner else { return };
-    for (key, _) in sessions_of(cx, owner, false) {
+    // The number of tokens in the request is not known here.
+    let keys = keys_for_sign_out(cx, owner, usize::MAX);
+    for (key, _) in list(cx, keys) {
         let shown = proof(cx, &key).and_then(|proof| proof.factor?.serial);
         if shown.as_ref() == Some(serial) && cx.session.as_ref() != Some(&key) {
             cx.view.delete(key);
         }
     }
-}
-
-fn sessions_of(cx: &mut Context<'_>, owner: &Owner, track_reads: bool) -> Vec<(Key, Arc<SessionV1>)> {
-    let has_sessions = || cx.view.untracked_state().index_len(&IndexKey::SessionsOfOwner(owner.clone())) > 0;
-    if track_reads || has_sessions() { list_by_owner(cx, owner) } else { Vec::new() }
 }
 
 /// Removes the pending tokens whose enrollment the user started. An attacker may know their seeds, and enabling all of

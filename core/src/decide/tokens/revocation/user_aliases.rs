@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::context::Context;
-use crate::decide::admins::end_all_sessions::may_be_administrator;
+use crate::decide::admins::stored_session::may_be_administrator;
 use crate::decide::directory::{UserLookup, user_by_id};
 use crate::decision::Stop;
 use crate::record::IndexKey;

@@ -132,7 +132,6 @@ fn session_of_hans(site: &mut Site) -> RevalidateAdmin {
         },
         session: AdminSession { id: "one".to_owned(), owner, started_at, token: Some(serial) },
         credential: String::new(),
-        expires_at: started_at.plus_seconds(60),
     }
 }
 

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 use tessera_core::context::Request;
 use tessera_core::decide::admin_sign_in::{AdminPasskeySignIn, InAdminSignIn};
+use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyChallenge};
 use tessera_core::decide::oidc::authorize::ShowSignIn;
 use tessera_core::decide::oidc::request::BrowserRequest;
@@ -238,10 +239,25 @@ impl Site {
     ) -> VerifyOutcome {
         let verify = VerifyFactor::new(VerifyPurpose::SignIn, step, Some(serial.to_owned()));
         let action = VerifyFactor { transaction: transaction.clone(), ..verify };
-        self.state
-            .run(&InAdminSignIn { administrator: hans_as_administrator(), transaction, action })
-            .unwrap_or_default()
-            .0
+        let Some(step) = self.after_admin_password(transaction, action) else {
+            return VerifyOutcome::default();
+        };
+        self.state.run(&step).unwrap_or_default().0
+    }
+
+    pub(super) fn after_admin_password<E>(
+        &mut self,
+        transaction: Option<String>,
+        action: E,
+    ) -> Option<InAdminSignIn<E>> {
+        let admin =
+            self.state.run(&AdminLogin { login: "hans".to_owned(), password: "pw-hans".into() }).ok()??;
+        Some(InAdminSignIn {
+            administrator: hans_as_administrator(),
+            session: admin.session,
+            transaction,
+            action,
+        })
     }
 
     /// Runs the second step of the administrators' page.

@@ -1,7 +1,6 @@
 //! Applications and administrators share the portal's steps, and gain nothing by it that their own rules forbid.
 
 use tessera_core::audit::reason::FailureReason as Reason;
-use tessera_core::decide::admin_sign_in::InAdminSignIn;
 use tessera_core::decide::oidc::setup::{FinishSetup, InSetup};
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
@@ -10,7 +9,7 @@ use tessera_core::decide::tokens::lifecycle::Remove;
 use tessera_core::record::TokenType;
 
 use super::applications::assert_reason;
-use super::browser_user::{Held, PORTAL_POLICY, hans_as_administrator, two_realms};
+use super::browser_user::{Held, PORTAL_POLICY, two_realms};
 use super::single_sign_on::{add_client, authorize, has_code};
 use super::*;
 use crate::policies::site::{HOTP_CODES, enrollment_policy};
@@ -146,8 +145,7 @@ fn the_admin_page_asks_for_the_pin_only_of_tokens_that_need_it() {
         add_to_admin_realm(&mut site, serial);
     }
     let methods = |site: &mut Site| {
-        let request =
-            InAdminSignIn { administrator: hans_as_administrator(), transaction: None, action: ShowAccount };
+        let request = site.after_admin_password(None, ShowAccount).unwrap();
         let mut all = Vec::from_iter(
             site.state
                 .run(&request)

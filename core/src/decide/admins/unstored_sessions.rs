@@ -1,0 +1,57 @@
+//! The gate that lets administrators work on every node during a rolling upgrade. The next release deletes it.
+//!
+//! The previous release does not store their sessions. It stores only markers for those that have ended, so both sides
+//! write and respect these until the format level rises. A marker outlasts the rise, because it may name a stored session.
+
+use std::collections::BTreeSet;
+
+use crate::context::Context;
+use crate::decision::facts::AdminSession;
+use crate::record::{Key, Record, RevocationV1, SignedOutV1};
+use crate::state::{StateRead, is_level_current};
+use crate::user::Owner;
+
+/// The longest lifetime that a session can be configured to have.
+pub const SESSION_SECONDS_MAX: u64 = 365 * 86_400;
+/// Above this, a marker covers a whole resolver, so that the transaction fits in a log entry.
+const MARKERS_MAX: usize = 1000;
+
+/// Names the marker that spares one session from a sign-out at the same time.
+fn exemption(session: &AdminSession) -> String {
+    format!("session {}", session.id)
+}
+
+pub(super) fn has_ended(state: &dyn StateRead, session: &AdminSession) -> bool {
+    let time = |name: &str| {
+        let Record::SignedOut(marker) = state.stored(&Key::SignedOut(name.into()))? else { return None };
+        Some(marker.at)
+    };
+    let last = time(&session.owner.key_text()).max(time(session.owner.resolver.as_str()));
+    (last >= Some(session.started_at) && time(&exemption(session)) < last)
+        || state.stored(&Key::Revocation(session.id.as_str().into())).is_some()
+}
+
+pub(super) fn end(cx: &mut Context<'_>, id: &str) {
+    if !is_level_current(cx.view.untracked_state()) {
+        let expires_at = cx.facts.now.plus_seconds(SESSION_SECONDS_MAX);
+        cx.view.put(Key::Revocation(id.into()), Record::Revocation(RevocationV1 { expires_at }));
+    }
+}
+
+/// Returns true if it has written a marker.
+pub(super) fn sign_out(cx: &mut Context<'_>, owners: &[&Owner]) -> bool {
+    let (state, at) = (cx.view.untracked_state(), cx.facts.now);
+    if owners.is_empty() || is_level_current(state) {
+        return false;
+    }
+    let names = owners.iter().map(|owner| match owners.len() > MARKERS_MAX {
+        true => owner.resolver.as_str().into(),
+        false => owner.key_text(),
+    });
+    let own = cx.facts.caller.session.iter().filter(|session| !has_ended(state, session));
+    let marker = SignedOutV1 { at, expires_at: at.plus_seconds(SESSION_SECONDS_MAX) };
+    for name in names.chain(own.map(|session| exemption(session).into())).collect::<BTreeSet<_>>() {
+        cx.view.put(Key::SignedOut(name), Record::SignedOut(marker));
+    }
+    true
+}
