@@ -143,6 +143,8 @@ const texts = async (selector) => (await page.locator(selector).allTextContents(
 test("every token has one state", async () => {
   const listed = JSON.parse(tessera("token", "list", "--json"));
   assert.deepEqual(Object.fromEntries(listed.map(({ serial, state }) => [serial, state])), tokenStates);
+  const exported = tessera("token", "export").trim().split("\r\n").slice(1).map((line) => line.split(","));
+  assert.deepEqual(Object.fromEntries(exported.map((cells) => [cells[0], cells.at(-1)])), tokenStates);
   for (const [state, label] of Object.entries(TOKEN_LABELS)) {
     const serials = keysWith(tokenStates, state);
     await page.goto(`${site}/manage/tokens?show=${state}`);

@@ -68,8 +68,9 @@ impl Export {
                 Ok(())
             }
         };
+        // The state comes last, so that a script finds the other columns where it expects them.
         let head: Vec<String> = HEADER.iter().map(|name| (*name).to_owned()).collect();
-        write_line(&line(&[head, self.user_fields.clone()].concat()))?;
+        write_line(&line(&[head, self.user_fields.clone(), vec!["state".to_owned()]].concat()))?;
         let (mut page, mut is_empty) = (1, true);
         loop {
             let request = ShowRequest {
@@ -80,13 +81,17 @@ impl Export {
                 page: Some(page),
                 page_size: Some(PAGE_SIZE),
                 user_fields: self.user_fields.clone(),
+                with_state: true,
                 ..ShowRequest::default()
             };
             let found = client.show_tokens(&request).await?;
             is_empty &= found.rows.is_empty();
             for token in &found.rows {
                 let owner_cells = self.user_fields.iter().map(|field| attribute(token, field));
-                write_line(&line(&cells(token).into_iter().chain(owner_cells).collect::<Vec<_>>()))?;
+                let state = token.state().unwrap_or_default().to_owned();
+                write_line(&line(
+                    &cells(token).into_iter().chain(owner_cells).chain([state]).collect::<Vec<_>>(),
+                ))?;
             }
             if self.output.is_some() && found.pages > 1 {
                 output::print_progress(&format!("page {page} of {}", found.pages));
