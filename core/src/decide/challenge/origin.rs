@@ -95,11 +95,13 @@ pub(crate) fn eligible_challenges(
 ) -> Vec<StoredChallenge> {
     let mut found = unexpired_for_token(cx, serial, token, transaction);
     found.retain(|challenge| {
-        let Some(origin) = load(cx, &challenge.id) else { return cx.login.application().is_none() };
+        let Some((origin, opener)) = load_with_application(cx, &challenge.id) else {
+            return cx.login.application().is_none();
+        };
         if !is_at_same_application(cx, &challenge.id) {
             // A phone has no application key.
             return cx.login.application().is_none()
-                && !is_outdated(cx, &challenge.id)
+                && !is_outdated(cx, &challenge.id, &origin, opener.as_ref())
                 && (responder == Responder::Phone
                     || (responder == Responder::ClientOrApp && is_answered_by_app(cx, token, origin.entry)));
         }
@@ -140,17 +142,21 @@ pub(crate) fn is_opened_by(cx: &mut Context<'_>, id: &TransactionId, auth: AuthC
 /// Returns true if the challenge was opened at this login's application, or neither has rules of its own, and its
 /// first factor is still the same.
 pub(crate) fn is_at_same_application(cx: &mut Context<'_>, id: &TransactionId) -> bool {
-    let opener = load_with_application(cx, id).and_then(|(_, name)| name);
-    opener.as_ref() == cx.login.application().map(|found| &found.name) && !is_outdated(cx, id)
+    let found = load_with_application(cx, id);
+    found.as_ref().and_then(|(_, name)| name.as_ref()) == cx.login.application().map(|found| &found.name)
+        && !found.is_some_and(|(origin, name)| is_outdated(cx, id, &origin, name.as_ref()))
 }
 
 /// Only a caller's challenge stands for the first factor. In a browser, the session does.
-fn is_outdated(cx: &mut Context<'_>, id: &TransactionId) -> bool {
+fn is_outdated(
+    cx: &mut Context<'_>,
+    id: &TransactionId,
+    origin: &ChallengeOriginV1,
+    application: Option<&ApplicationName>,
+) -> bool {
     let opened = cx.view.read(&Key::ChallengeOrigin(transaction_root(id))).map(|slot| slot.revision);
-    let (Some(opened), Some((origin, application))) = (opened, load_with_application(cx, id)) else {
-        return false;
-    };
-    origin.entry.rules().is_relayed && first_factor::has_changed(cx, application.as_ref(), opened)
+    origin.entry.rules().is_relayed
+        && opened.is_some_and(|opened| first_factor::has_changed(cx, application, opened))
 }
 
 /// Returns the application at which a challenge was opened.
