@@ -15,6 +15,8 @@ use crate::output::{self, Format};
 #[derive(Debug, Subcommand)]
 pub(crate) enum Admin {
     /// List local administrators.
+    ///
+    /// `tessera admin role list` also has the directory users, groups and API keys that hold a role.
     List,
     /// Add a local administrator, and print the link with which they enroll a token.
     #[command(
