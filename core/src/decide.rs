@@ -130,7 +130,7 @@ pub fn decide_dyn(
         directory::absences::learn(&mut cx);
     }
     let disabled = stored::session_check::end_sessions(&mut cx);
-    admins::end_all_sessions::sign_out(&mut cx, &disabled);
+    admins::stored_session::sign_out(&mut cx, &disabled);
     // For administrators, a non-UTF-8 request is rejected with an error instead.
     if facts.caller.latin1 && facts.caller.administrator.is_none() {
         cx.note("the request was not UTF-8 and was read as Latin-1");

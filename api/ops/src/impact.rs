@@ -46,8 +46,7 @@ pub async fn check_factors<R: Request>(
     match impact.affected.iter().find(|((effect, _), _)| effect.waives_factor()) {
         Some(((effect, service), people)) => {
             let problem = wording::group(Language::En, *effect, service, people.len());
-            let problem =
-                text!(impact_trim_end_matches_use, trim_end_matches = problem.trim_end_matches(['.', ':']));
+            let problem = text!(impact_use_enforce, problem = problem.trim_end_matches(['.', ':']));
             Err(Refusal::Conflict(problem).into())
         }
         None => Ok(()),

@@ -1,4 +1,4 @@
-// Reports a lost connection, and keeps a form that cannot be sent on the screen with its input.
+// Reports a lost connection, keeps a form that cannot be sent on the screen with its input, and sends a form only once.
 
 /**
  * Returns one of the texts that every page carries for its scripts, in the page's language.
@@ -17,16 +17,48 @@ function showFailure(text) {
   if (text) document.body.append(Object.assign(document.createElement("p"), { id: "failure", role: "alert", textContent: text }));
 }
 
-let isReachable = false;
+// A form that loads a page would end on the browser's error page, without its input. Waiting for an answer at every
+// submission would slow all of them down, so the page asks while the user is still on the way to the button.
+const PROBE_INTERVAL_MS = 2000;
+let [isReachable, probedAt, isResending] = [true, Date.now(), false];
 
-// A browser that is offline may still reach a server on its own machine, so ask before giving up.
+async function probe() {
+  probedAt = Date.now();
+  const reply = await fetch("/static/tessera.css", { method: "HEAD", cache: "no-store" }).catch(() => undefined);
+  // A load balancer answers for nodes that have all stopped.
+  isReachable = (reply?.status ?? 503) < 500;
+  return isReachable;
+}
+
+for (const type of ["focusin", "input", "pointerover"]) {
+  document.addEventListener(type, (event) => {
+    const isInForm = event.target instanceof Element && event.target.closest("form[method=post]");
+    if (isInForm && Date.now() - probedAt >= PROBE_INTERVAL_MS) void probe();
+  });
+}
+
+// A browser that is offline may still reach a server on its own machine, and a node may be back, so ask before giving up.
 window.addEventListener("submit", async (event) => {
   const [form, button] = [event.target, event.submitter];
-  if (navigator.onLine || isReachable || !(form instanceof HTMLFormElement) || form.method === "dialog") return;
+  if ((navigator.onLine && isReachable) || isResending || !(form instanceof HTMLFormElement) || form.method === "dialog") return;
   event.preventDefault();
   event.stopImmediatePropagation();
-  if (!(await fetch("/static/tessera.css", { cache: "no-store" }).catch(() => undefined))) return showFailure(pageText("offline"));
-  isReachable = true;
+  if (!(await probe())) return showFailure(pageText("offline"));
+  showFailure();
+  isResending = true;
   form.requestSubmit(button);
-  isReachable = false;
+  isResending = false;
 }, { capture: true });
+
+// A second click would cancel the first request, whose result the user would then never see.
+const REPEAT_MS = 10 * 1000;
+let pending = { content: "", until: 0 };
+window.addEventListener("pageshow", () => (pending.until = 0));
+
+window.addEventListener("submit", (event) => {
+  const form = event.target;
+  if (event.defaultPrevented || !(form instanceof HTMLFormElement) || form.getAttribute("method") !== "post") return;
+  const content = `${formUrl(form)} ${formBody(form, event.submitter)}`;
+  if (content === pending.content && Date.now() < pending.until) return event.preventDefault();
+  pending = { content, until: Date.now() + REPEAT_MS };
+});

@@ -7,6 +7,7 @@ pub(crate) mod form;
 pub(crate) mod group_picker;
 mod icon;
 pub(crate) mod impact;
+pub(crate) mod item_url;
 pub(crate) mod loaded;
 mod note;
 pub(crate) mod pager;

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use data_encoding::{BASE64_NOPAD, HEXLOWER};
+use data_encoding::{BASE64_NOPAD, HEXLOWER_PERMISSIVE};
 use hmac::{Hmac, KeyInit, Mac};
 use sha1::Sha1;
 use sha2::{Sha224, Sha256, Sha384, Sha512};
@@ -14,6 +14,7 @@ use super::{Device, ImportError, ParsedTokens, Row, normalize};
 use crate::algo::cbc::{decrypt, strip_padding};
 use crate::algo::pbkdf2::{self, ITERATIONS_MAX, LENGTH_MAX};
 use crate::secret::{SecretText, constant_time_eq, keyed_mac};
+use crate::user::user_input::strip_whitespace;
 
 /// The elements of a token that the parser reads. All others are reported as ignored.
 const KNOWN_ELEMENTS: &[&str] = &[
@@ -134,7 +135,7 @@ impl Parser<'_> {
         match (self.protection, element.find("DerivedKey/KeyDerivationMethod")) {
             (KeyProtection::Plain, _) => Err(error("the file is encrypted; provide its key or password")),
             (KeyProtection::Key(key), None) => {
-                let key = HEXLOWER.decode(key.expose().trim().to_ascii_lowercase().as_bytes());
+                let key = HEXLOWER_PERMISSIVE.decode(strip_whitespace(key.expose()).expose().as_bytes());
                 key.map(Zeroizing::new).map_err(|_| error("the pre-shared key is not hexadecimal"))
             }
             (KeyProtection::Password(password), Some(method)) => {
@@ -227,7 +228,7 @@ impl Parser<'_> {
             .map_err(|unknown| error(&format!("the algorithm '{unknown}' is not supported")))?;
         // Unless the file says otherwise, the algorithms' defaults apply: 6 digits and SHA-1.
         let parameters = key.child("AlgorithmParameters");
-        let mut row = Device::new(kind, serial, &HEXLOWER.encode(&secret));
+        let mut row = Device::new(kind, serial, &HEXLOWER_PERMISSIVE.encode(&secret));
         // Drafts of the standard put the format under `Usage`, and name the encoding attribute `Format`.
         let format =
             key.find("AlgorithmParameters/ResponseFormat").or_else(|| key.find("Usage/ResponseFormat"));

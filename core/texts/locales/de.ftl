@@ -1631,7 +1631,7 @@ error_policy_name_administrators_might = Richtlinie { $name }: Administratoren k
 error_policy_name_must_not = Der Name der Richtlinie darf nicht leer sein
 error_no_administrator_would_able = Kein Administrator könnte danach noch Richtlinien ändern; derzeit dürfen es: { $admin_names }
 error_id_group_typed_cannot = Die ID der Gruppe { $typed } kann in einer Richtlinie nicht verwendet werden
-error_for_group_name_write = Schreiben Sie group:{ $escape_group } für die Gruppe { $name }; andernfalls stellen Sie { $next } voran
+error_for_group_name_write = Schreiben Sie group:{ $group } für die Gruppe { $name }; andernfalls stellen Sie { $next } voran
 error_unknown_scope_name = unbekannter Bereich „{ $name }“
 error_policy_name_administrators_might_lock = Richtlinie { $name }: Administratoren könnten sich aussperren: Kein lokaler Inhaber könnte sich von Ihrer Adresse anmelden; mit enforce=true wird die Änderung trotzdem angewendet
 error_administrators_might_lock_themselves_out = Administratoren könnten sich aussperren: Diese Änderung würde Ihre eigene Sitzung anhalten; erlauben Sie zuerst Ihre eigene Anmeldung, oder wenden Sie sie mit enforce=true trotzdem an
@@ -1884,6 +1884,7 @@ error_network_overlaps_address_application = { $network } überschneidet sich mi
 error_application_name_checks_first = Die Anwendung { $name } prüft den ersten Faktor selbst, daher müssen ihre RADIUS-Clients einen Message-Authenticator senden
 error_application_already_key = Die Anwendung hat diesen Schlüssel bereits
 error_public_client_no_secret_revoke = Ein öffentlicher Client hat kein Secret; widerrufen Sie zuerst die Schlüssel der Anwendung
+error_seed_only_bytes_bytes = der Seed hat nur { $bytes } Bytes, braucht aber mindestens { $min }
 
 ## Field
 
@@ -2204,7 +2205,7 @@ impact_no_longer_found_in = im Realm nicht mehr gefunden
 impact_resolver_itself_changes = der Resolver selbst ändert sich
 impact_how_would_affect_logins = So würde sich das auf Anmeldungen auswirken
 impact_and_count_more = {" "}und { $count } weitere
-impact_trim_end_matches_use = { $trim_end_matches }; mit --enforce wendet die Kommandozeile die Änderung trotzdem an
+impact_use_enforce = { $problem }; mit --enforce wendet die Kommandozeile die Änderung trotzdem an
 
 ## Import
 
@@ -2323,6 +2324,7 @@ import_invalid_start_date_use = Ungültiges Startdatum; verwenden Sie das Format
 import_user_login_not_found_in = Benutzer { $login } nicht im Realm { $realm } gefunden; versuchen Sie „Token zuweisen, ohne @Domain“
 import_token_already_exists_with_inline = das Token existiert bereits mit { $differences }
 import_token_already_exists_with_another_seed = das Token existiert bereits mit einem anderen Seed
+import_lines_two_words_each = Die Zeilen bestehen aus je zwei Wörtern, daher ist das Format nicht sicher. Wenn es Tagespasswörter sind, wählen Sie dieses Format. Wenn es Seriennummern und Seeds von OTP-Token sind, trennen Sie sie durch ein Komma.
 
 ## Invitation
 
@@ -3379,8 +3381,6 @@ setting_saml_servers_receive_users = SAML-Server erhalten bei der Anmeldung Name
 setting_policies_control_what_users = Richtlinien regeln, was Benutzer im Portal tun dürfen.
 setting_without_path_for_example = Ohne Pfad, zum Beispiel https://otp.example.com. Nach einer Änderung brauchen OpenID-Connect-Clients die neue URL.
 setting_email_language = Sprache der E-Mails
-setting_english = Englisch
-setting_german = Deutsch
 setting_session_lifetime = Sitzungsdauer
 setting_single_sign_on_lifetime = Dauer des Single Sign-on
 setting_show_realm_selector_at = Realm-Auswahl bei der Anmeldung anzeigen
@@ -3530,6 +3530,7 @@ setting_reset_failed_attempts_on = Fehlversuche beim Synchronisieren zurücksetz
 setting_applies_counter_based_tokens = Gilt für zählerbasierte Token.
 setting_number_unused_codes_can = So viele unbenutzte Codes darf eine Anmeldung überspringen. Gilt für neue Token.
 setting_number_codes_checked_during = So viele Codes werden beim Synchronisieren durchsucht. Gilt für neue Token.
+setting_closing_browser_ends_earlier = Wer den Browser schließt, beendet es früher.
 
 ## Settings
 

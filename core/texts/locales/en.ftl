@@ -1544,7 +1544,7 @@ error_id_managed_and_can = { $id } is managed and can be changed only with its p
 error_administrators_might_lock_themselves = administrators might lock themselves out: { $reason }; use --enforce to apply the change anyway
 error_problem_use_enforce_apply = { $problem }; use --enforce to apply the change anyway
 error_policy_policy_would_let_administrator = policy { $policy } would let administrator { $login } sign in without a token; take it out of the file, or use --enforce to apply the change anyway
-error_problems_move_or_delete = { $problems }; move or delete the tokens first, or use --orphan-tokens
+error_problems_move_or_delete = { $problems }; move or delete the tokens first, or use --orphan-tokens on the command line
 error_configuration_changed_since_preview = the configuration has changed since the preview; review the changes again
 error_change_involves_more_than = the change involves more than { $value } resolvers; split it
 error_user_search_may_at = a user search may have at most { $search_bytes_max } bytes
@@ -1639,7 +1639,7 @@ error_policy_name_administrators_might = policy { $name }: administrators might 
 error_policy_name_must_not = the policy name must not be empty
 error_no_administrator_would_able = no administrator would be able to change policies; currently allowed: { $admin_names }
 error_id_group_typed_cannot = the ID of group { $typed } cannot be used in a policy
-error_for_group_name_write = for the group { $name }, write group:{ $escape_group }; otherwise put { $next } first
+error_for_group_name_write = for the group { $name }, write group:{ $group }; otherwise put { $next } first
 error_unknown_scope_name = unknown scope '{ $name }'
 error_policy_name_administrators_might_lock = policy { $name }: administrators might lock themselves out: no local Owner could sign in from your address; send enforce=true to apply the change anyway
 error_administrators_might_lock_themselves_out = administrators might lock themselves out: this change would stop your own session; allow your own sign-in first, or send enforce=true to apply the change anyway
@@ -1892,6 +1892,7 @@ error_network_overlaps_address_application = { $network } overlaps an address of
 error_application_name_checks_first = application { $name } checks the first factor itself, so its RADIUS clients must send a Message-Authenticator
 error_application_already_key = the application already has this key
 error_public_client_no_secret_revoke = a public client has no secret; revoke the application's keys first
+error_seed_only_bytes_bytes = the seed has only { $bytes } bytes, but needs at least { $min }
 
 ## Field
 
@@ -2216,7 +2217,7 @@ impact_no_longer_found_in = no longer found in the realm
 impact_resolver_itself_changes = the resolver itself changes
 impact_how_would_affect_logins = How this would affect logins
 impact_and_count_more = {" "}and { $count } more
-impact_trim_end_matches_use = { $trim_end_matches }; use --enforce to apply the change anyway
+impact_use_enforce = { $problem }; use --enforce to apply the change anyway
 
 ## Import
 
@@ -2343,6 +2344,7 @@ import_invalid_start_date_use = invalid start date; use the format 2013-03-12
 import_user_login_not_found_in = user { $login } not found in realm { $realm }; try “Assign tokens, ignoring @domain”
 import_token_already_exists_with_inline = the token already exists with { $differences }
 import_token_already_exists_with_another_seed = the token already exists with another seed
+import_lines_two_words_each = The lines have two words each, so the format is not certain. If these are daily passwords, select that format. If they are the serials and seeds of OTP tokens, put a comma between them.
 
 ## Invitation
 
@@ -3399,8 +3401,6 @@ setting_saml_servers_receive_users = SAML servers receive the user’s name, ema
 setting_policies_control_what_users = Policies control what users can do in the portal.
 setting_without_path_for_example = Without a path, for example https://otp.example.com. After a change, OpenID Connect clients need the new URL.
 setting_email_language = Email language
-setting_english = English
-setting_german = German
 setting_session_lifetime = Session lifetime
 setting_single_sign_on_lifetime = Single sign-on lifetime
 setting_show_realm_selector_at = Show a realm selector at sign-in
@@ -3550,6 +3550,7 @@ setting_reset_failed_attempts_on = Reset failed attempts on resync
 setting_applies_counter_based_tokens = Applies to counter-based tokens.
 setting_number_unused_codes_can = Number of unused codes that can be skipped. Applies to new tokens.
 setting_number_codes_checked_during = Number of codes checked during a resync. Applies to new tokens.
+setting_closing_browser_ends_earlier = Closing the browser ends it earlier.
 
 ## Settings
 

@@ -101,7 +101,7 @@ impl Editor {
     }
 
     pub(crate) fn is_stale(&self) -> bool {
-        self.refusal.as_ref().and_then(Refusal::parameter) == Some(REVISION)
+        self.refusal.as_ref().is_some_and(Refusal::is_stale)
     }
 
     pub(crate) fn form(&self, url: &str, class: &str, content: &Html) -> Html {

@@ -6,13 +6,12 @@ use tessera_core::record::TokenType;
 use tessera_texts::{Label, Language, msg, say};
 
 use super::Icon;
-use super::form::url_encode;
+use super::item_url::item_url;
 use super::status::StatusStyle;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TokenTypeLabel {
     pub(crate) icon: Icon,
-    /// The English and German names.
     pub(crate) names: Label,
     /// Whether the token displays codes that can be tested.
     pub(crate) shows_codes: bool,
@@ -52,8 +51,7 @@ impl TokenTypeLabel {
     }
 
     pub(crate) const fn name(self, language: Language) -> &'static str {
-        let text = self.names;
-        language.say(text)
+        language.say(self.names)
     }
 
     pub(crate) fn render(self, language: Language) -> Html {
@@ -113,7 +111,7 @@ pub(crate) fn format_secret(url: &str) -> String {
 }
 
 pub(crate) fn token_url(serial: &str) -> String {
-    format!("/manage/tokens/{}", url_encode(serial))
+    item_url("/manage/tokens", serial)
 }
 
 /// Says for how long the deletion of a token can be undone.

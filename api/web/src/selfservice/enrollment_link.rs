@@ -9,13 +9,13 @@ use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{SessionStage, TokenType};
+use tessera_core::record::SessionStage;
 use tessera_texts::{msg, say};
 
 use super::context::{self, PortalContext, public_page};
 use super::layout::{PortalPage, Viewer};
 use super::verify_token::{resume_url, setup_page};
-use crate::components::{Icon, hidden_input};
+use crate::components::hidden_input;
 
 const LINK_AUDIT_ACTION: &str = "userservice/link";
 
@@ -74,15 +74,10 @@ pub(crate) async fn ready_page(call: Call) -> Result<Reply, Failure> {
     }
     let instructions = portal.instructions(&call).await?;
     let (account, viewer) = (&portal.account, portal.viewer());
-    let has_codes = account.tokens.iter().any(|token| token.token_type == TokenType::Tan);
-    let again = (viewer.say(msg::portal_get_new_recovery_codes), viewer.say(msg::portal_if_not_saved_them));
     let sign_in = if account.user.is_administrator() { "/manage/login" } else { "/selfservice/login" };
     let next_steps = html! {
         (instructions)
-        (portal.recovery_code_offer())
-        @if has_codes && account.may_add(TokenType::Tan) {
-            div.block { ul.offers { (viewer.menu_item("/selfservice/new/tan", Some("begin"), Icon::Lines, again)) } }
-        }
+        (portal.recovery_code_offer(true))
         p.else { a href=(sign_in) { (viewer.say(msg::portal_go_sign_in_page)) } }
     };
     Ok(portal.page(&call, &ready_view(portal.viewer(), next_steps)))

@@ -38,13 +38,20 @@ impl PortalContext {
         })
     }
 
-    pub(super) fn recovery_code_offer(&self) -> Html {
+    /// With `or_new_ones`, also a user who has codes gets an offer, because they may not have saved them.
+    pub(super) fn recovery_code_offer(&self, or_new_ones: bool) -> Html {
         let (account, viewer) = (&self.account, self.viewer());
         let has_codes = account.tokens.iter().any(|token| token.token_type == TokenType::Tan);
-        let label =
-            (viewer.say(msg::portal_get_recovery_codes), viewer.say(msg::portal_each_replaces_phone_for));
+        let label = match has_codes {
+            false => {
+                (viewer.say(msg::portal_get_recovery_codes), viewer.say(msg::portal_each_replaces_phone_for))
+            }
+            true => {
+                (viewer.say(msg::portal_get_new_recovery_codes), viewer.say(msg::portal_if_not_saved_them))
+            }
+        };
         html! {
-            @if !has_codes && !account.tokens.is_empty() && account.may_add(TokenType::Tan) {
+            @if (or_new_ones || !has_codes) && !account.tokens.is_empty() && account.may_add(TokenType::Tan) {
                 div.block { ul.offers { (viewer.menu_item(&self.flow.url("new/tan"), Some("begin"), Icon::Lines, label)) } }
             }
         }

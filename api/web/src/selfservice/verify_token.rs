@@ -88,7 +88,7 @@ async fn leave_setup(call: &Call, portal: &PortalContext, token: &OwnToken) -> R
     Ok(match &portal.flow {
         Flow::Setup(_) => {
             let portal = PortalContext::load(call, &portal.flow, SessionStage::Complete).await?;
-            if portal.recovery_code_offer().into_string().is_empty() {
+            if portal.recovery_code_offer(false).into_string().is_empty() {
                 return enter_application(call, &portal).await;
             }
             see_other(&portal.token_card(call, token).verify_url(&portal.flow))
@@ -102,7 +102,7 @@ async fn leave_setup(call: &Call, portal: &PortalContext, token: &OwnToken) -> R
 
 fn last_setup_page(call: &Call, portal: &PortalContext, token: &OwnToken) -> Reply {
     let address = portal.token_card(call, token).verify_url(&portal.flow);
-    portal.page(call, &before_application(portal.viewer(), &address, &portal.recovery_code_offer()))
+    portal.page(call, &before_application(portal.viewer(), &address, &portal.recovery_code_offer(false)))
 }
 
 async fn enter_application(call: &Call, portal: &PortalContext) -> Result<Reply, Failure> {

@@ -19,6 +19,14 @@ use crate::secret::{Keyring, Purpose, Sealed, SecretText};
 pub const REVISION: &str = "revision";
 const RECEIPT_TTL_SECONDS: u64 = 600;
 
+impl Refusal {
+    /// Returns true if a form was refused because what it showed has changed.
+    #[must_use]
+    pub fn is_stale(&self) -> bool {
+        self.parameter() == Some(REVISION)
+    }
+}
+
 #[derive(Clone, Debug)]
 pub struct Submission<R: Request> {
     pub request: R,
@@ -131,7 +139,7 @@ impl<'a> Receipts<'a> {
         };
         let secret = secret.map(seal).transpose()?.map(|sealed| sealed.to_text());
         let detail =
-            serde_json::to_string(&Receipt { existing: self.existing(cx), secret }).ok().map(Box::from);
+            Some(serde_json::json!(Receipt { existing: self.existing(cx), secret }).to_string().into());
         // The record's key already identifies the submission, so the hash of the request is not used.
         let marker = ReplyV1::marker(
             cx.facts.keyring.hash_pin("", cx.random.bytes())?,

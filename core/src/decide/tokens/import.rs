@@ -262,6 +262,7 @@ impl ImportBatch {
             token_type.rules().enroll(cx, &init, &mut draft)?;
         }
         check_parameters(&init, &draft)?;
+        check_seed_length(&draft)?;
         if !row.token.may_be_nonstandard {
             check_standard_parameters(&draft)?;
         }
@@ -353,6 +354,18 @@ fn audit_row(row: &Row, report: &RowReport, target: &ImportTarget<'_>) -> AuditR
         realm: realm.map_or("", RealmName::as_str).into(),
         info: info.into(),
         ..AuditRowV1::default()
+    }
+}
+
+/// A shorter seed is a slip in the file, and a few codes would reveal it.
+fn check_seed_length(draft: &TokenDraft) -> Result<(), Refusal> {
+    /// The seeds of Google Authenticator, the shortest in use, have 80 bits.
+    const BYTES_MIN: usize = 10;
+    let seed =
+        draft.seed.as_ref().filter(|_| matches!(draft.token.token_type, TokenType::Hmac | TokenType::Totp));
+    match seed.map(|hex| hex.expose().len() / 2).filter(|bytes| *bytes < BYTES_MIN) {
+        Some(bytes) => Err(Refusal::Invalid(text!(error_seed_only_bytes_bytes, bytes, min = BYTES_MIN))),
+        None => Ok(()),
     }
 }
 

@@ -182,9 +182,9 @@ fn a_key_without_parameters_defaults_to_six_digit_otps() {
 /// Checks the intermediate keys, which do not appear in the parsed rows.
 #[test]
 fn derived_and_mac_keys_match_vectors() {
-    let hex = |text: &str| HEXLOWER.decode(text.as_bytes()).unwrap();
+    let hex = |text: &str| HEXLOWER_PERMISSIVE.decode(text.as_bytes()).unwrap();
     let derived = pbkdf2::derive_sha1(b"qwerty", &hex("123eff3c4a72129c"), 1000, 16);
-    assert_eq!(HEXLOWER.encode(&derived), "651e63cd57008476af1ff6422cd02e41");
+    assert_eq!(HEXLOWER_PERMISSIVE.encode(&derived), "651e63cd57008476af1ff6422cd02e41");
     for (key, cipher, mac_key) in [
         (
             hex("12345678901234567890123456789012"),
@@ -203,7 +203,7 @@ fn derived_and_mac_keys_match_vectors() {
         ),
     ] {
         let plain = decrypt(&key, &BASE64.decode(cipher.as_bytes()).unwrap()).unwrap();
-        assert_eq!(HEXLOWER.encode(strip_padding(&plain)), mac_key);
+        assert_eq!(HEXLOWER_PERMISSIVE.encode(strip_padding(&plain)), mac_key);
     }
 }
 

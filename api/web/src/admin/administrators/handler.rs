@@ -11,7 +11,6 @@ use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use tessera_core::decide::admins::roles::{HolderParams, ListRoles, RemoveRole, SetRole};
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
-use tessera_core::decide::system::submission::REVISION;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
 use tessera_core::decision::Refusal;
@@ -47,8 +46,7 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
         Ok(reply) => Ok(reply),
         Err(failure) => {
             // A stale dialog closes, because it would pass off its old role as the current one.
-            let is_stale =
-                matches!(&failure, Failure::Refused { refusal, .. } if refusal.parameter() == Some(REVISION));
+            let is_stale = matches!(&failure, Failure::Refused { refusal, .. } if refusal.is_stale());
             let dialog = if is_stale { Dialog::Closed } else { Dialog::parse(&action) };
             render_page(&call, dialog, &username, Some(form_problem(&call, failure)?)).await
         }

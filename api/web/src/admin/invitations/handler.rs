@@ -55,7 +55,7 @@ async fn check_methods(
     Ok(methods)
 }
 
-/// Returns a realm in which a matching user needs an invitation, preferably the default realm.
+/// Returns a realm in which a matching user may need an invitation, preferably the default realm.
 async fn first_realm(call: &Call, filter: &UserFilter, realms: &[&RealmName]) -> Option<RealmName> {
     let (default, mut realms) = (call.shared.node.configuration().settings.default_realm(), realms.to_vec());
     realms.sort_by_key(|realm| Some(*realm) != default.as_ref());
@@ -63,7 +63,8 @@ async fn first_realm(call: &Call, filter: &UserFilter, realms: &[&RealmName]) ->
         let filter = UserFilter { realm: realm.to_string(), ..filter.clone() };
         let request =
             ListUserStatus { filter, status: Some(UserStatus::NotEnrolled), ..ListUserStatus::default() };
-        if call.run_as_action(user_status::AUDIT_ACTION, request).await.is_ok_and(|found| found.total > 0) {
+        // If the list fails, the form says so.
+        if !call.run_as_action(user_status::AUDIT_ACTION, request).await.is_ok_and(|found| found.total == 0) {
             return Some((*realm).clone());
         }
     }

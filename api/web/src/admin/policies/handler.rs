@@ -32,6 +32,7 @@ use crate::components::Tone;
 use crate::components::form::problem_text;
 use crate::components::group_picker::GroupPicker;
 use crate::components::impact::is_unreviewed;
+use crate::components::item_url::item_name;
 use crate::layout::{Notice, Section};
 
 pub(super) const WRITE: &str = "system/write";
@@ -84,7 +85,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
 
 /// `ANY /manage/policies/{name}`.
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
-    let name = call.path_param("name").to_owned();
+    let name = item_name(&call, "name");
     if has_valid_token(&call) {
         return match (call.params.text("action"), call.params.has("s.action")) {
             (Some("remove"), _) => remove(&call, &name).await,

@@ -12,7 +12,8 @@ use super::lost_rights::{self, scope_label};
 use super::model::Policy;
 use super::{NEW_POLICY_PATH, templates};
 use crate::admin::tokens::view::search;
-use crate::components::form::{cancel_button, url_encode};
+use crate::components::form::cancel_button;
+use crate::components::item_url::item_url;
 use crate::components::role::role_label;
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Tone, hidden_input, impact};
@@ -72,12 +73,7 @@ impl Topic {
 }
 
 pub(crate) fn url(name: &str) -> String {
-    match name {
-        // These names collide with other routes, so percent-encode their first letter.
-        "new" => format!("{POLICIES_PATH}/%6Eew"),
-        "import" => format!("{POLICIES_PATH}/%69mport"),
-        _ => format!("{POLICIES_PATH}/{}", url_encode(name)),
-    }
+    item_url(POLICIES_PATH, name)
 }
 
 impl Policy {

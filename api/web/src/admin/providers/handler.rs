@@ -11,7 +11,6 @@ use tessera_core::decide::system::provider::{
     DelProvider, ListProviders, ListedProvider, ProviderChangeOutcome, ProviderParams, SetDefaultProvider,
     SetProvider, TestProvider, TestProviderDraft, config_warnings,
 };
-use tessera_core::decide::system::submission::REVISION;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::ProviderTest;
 use tessera_core::message::provider_class::ProviderClass;
@@ -22,10 +21,11 @@ use tessera_texts::{Language, msg, text};
 use super::fields::{class_name, classes, fields_of};
 use super::form::{FormValues, Provider, TestResult};
 use super::form_mapping::{self, Draft};
-use super::view::{NAME_ESCAPE, ProvidersPage, Row, url};
+use super::view::{ProvidersPage, Row, url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, page_with_confirmation};
+use crate::components::item_url::item_name;
 use crate::layout::Section;
 
 /// Default provider timeout in seconds.
@@ -46,7 +46,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         AdminContext::open(&call, Section::Messages).await?.require_permission("system/write")?;
     }
     let (editor, channel) = (Editor::open(&call), channel(&call)?);
-    let name = call.path_param("name").trim_start_matches(NAME_ESCAPE).to_owned();
+    let name = item_name(&call, "name");
     let all = list_providers(&call, channel).await?;
     let is_only = all.len() == 1;
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
@@ -149,7 +149,7 @@ impl ProviderContext {
         {
             return Refusal::Invalid(problem.clone());
         }
-        if self.stored.is_none() && refusal.parameter() == Some(REVISION) {
+        if self.stored.is_none() && refusal.is_stale() {
             return Refusal::invalid("name", language.say(msg::provider_provider_with_name_already));
         }
         refusal

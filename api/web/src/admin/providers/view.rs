@@ -7,7 +7,7 @@ use tessera_core::record::Channel;
 use tessera_texts::{Language, msg, say};
 
 use super::fields::{channel_label, class_label, icon, purpose};
-use crate::components::form::url_encode;
+use crate::components::item_url::item_url;
 use crate::components::status::StatusStyle;
 use crate::components::{Icon, button};
 
@@ -32,12 +32,8 @@ impl Row {
     }
 }
 
-/// Keeps a provider named `new` apart from the page that adds one. No name contains it.
-pub(super) const NAME_ESCAPE: &str = "~";
-
 pub(crate) fn url(channel: Channel, name: &str) -> String {
-    let escape = if name == "new" { NAME_ESCAPE } else { "" };
-    format!("/manage/messages/{}/{escape}{}", channel.name(), url_encode(name))
+    item_url(&format!("/manage/messages/{}", channel.name()), name)
 }
 
 #[derive(Clone, Debug)]

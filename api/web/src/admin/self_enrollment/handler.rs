@@ -4,7 +4,6 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::self_enrollment::{GetSelfEnrollment, SetSelfEnrollment};
-use tessera_core::decide::system::submission::REVISION;
 
 use super::view::SelfServicePage;
 use crate::admin::context::AdminContext;
@@ -30,7 +29,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             Err(failure) => {
                 let refusal = extract_refusal(failure)?;
                 // A stale form shows the current values instead.
-                form = (refusal.parameter() != Some(REVISION)).then_some(request);
+                form = (!refusal.is_stale()).then_some(request);
                 problem = Some(problem_text(call.page_request.language, &refusal));
             }
         }

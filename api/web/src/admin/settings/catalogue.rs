@@ -26,6 +26,7 @@ pub(crate) enum Input {
     /// Comma-separated IP addresses and networks.
     Networks,
     Zone,
+    Language,
     Lines,
     /// A write-only value.
     Secret,
@@ -83,21 +84,22 @@ impl SettingSpec {
     }
 
     pub(crate) fn display_value(&self, language: Language, value: &str) -> String {
-        let label = self.options().iter().find(|(code, _)| *code == value);
-        match label {
-            Some((_, text)) => language.say(*text),
+        match self.options(language).into_iter().find(|(code, _)| *code == value) {
+            Some((_, label)) => label,
             None if value.is_empty() => language.say(msg::common_empty),
             None => value,
         }
         .to_owned()
     }
 
-    pub(crate) const fn options(&self) -> &'static [(&'static str, Label)] {
-        match self.input {
+    pub(crate) fn options(&self, language: Language) -> Vec<(&'static str, &'static str)> {
+        let options = match self.input {
             Input::Switch => &[("True", msg::common_on), ("False", msg::common_off)],
             Input::Choice(options) => options,
+            Input::Language => return Language::ALL.map(|option| (option.code(), option.name())).into(),
             Input::Text | Input::Networks | Input::Zone | Input::Lines | Input::Secret => &[],
-        }
+        };
+        options.iter().map(|(value, label)| (*value, language.say(*label))).collect()
     }
 
     /// Returns the error message for an invalid value.

@@ -1,6 +1,7 @@
 //! Formats setting values for the form.
 
 use tessera_core::settings::{Spec, ValueType, format_duration};
+use tessera_texts::Language;
 
 use super::catalogue::SettingSpec;
 
@@ -21,7 +22,8 @@ pub(crate) fn stores_empty(row: &Spec) -> bool {
 /// Returns what a field shows for a stored value. An invalid value is shown as it is.
 pub(crate) fn field_value(spec: &SettingSpec, stored: &str) -> String {
     let Some(value) = spec.row.parse(stored) else { return stored.trim().to_owned() };
-    let option = spec.options().iter().find(|(option, _)| option.eq_ignore_ascii_case(&value));
+    let option =
+        spec.options(Language::default()).into_iter().find(|(option, _)| option.eq_ignore_ascii_case(&value));
     format_value(spec.row, option.map_or(&value, |(option, _)| option))
 }
 

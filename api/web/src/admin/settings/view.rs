@@ -336,14 +336,14 @@ impl Row {
     }
 
     fn field<'a>(&self, language: Language, name: &'a str) -> Field<'a> {
-        let options = self.spec.options().iter().map(|(value, text)| (*value, language.say(*text)));
+        let options = self.spec.options(language).into_iter();
         // An empty value that is not offered must not turn into the first option.
         let is_unlisted = self.value.is_empty() && options.clone().all(|(value, _)| !value.is_empty());
         let options = options.chain(is_unlisted.then_some(("", "")));
         let control = match self.spec.input {
             // A checkbox could not show an invalid value.
             Input::Switch if matches!(self.value.as_str(), "True" | "False") => Control::Checkbox,
-            Input::Switch | Input::Choice(_) => Control::Choice(options.collect()),
+            Input::Switch | Input::Choice(_) | Input::Language => Control::Choice(options.collect()),
             Input::Text if matches!(self.spec.row.value_type, ValueType::Number(0.., _)) => Control::Number,
             Input::Text | Input::Networks | Input::Zone => Control::Text,
             Input::Secret => Control::Secret,

@@ -16,7 +16,7 @@ use tessera_core::import::format::Format;
 use tessera_core::secret::SecretText;
 use tessera_core::user::RealmName;
 use tessera_node::{ImportJobError, Node};
-use tessera_texts::{msg, text};
+use tessera_texts::{msg, say, text};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::problems::file_error;
@@ -102,11 +102,15 @@ impl Upload {
         self.file = name;
         let text = token_import::decode_file(&call.params, content)
             .map_err(|error| language.localize(&error.into_text()))?;
-        let format =
-            Format::find(&self.format).or_else(|| detect_format(text.expose())).ok_or_else(|| {
+        let format = match Format::find(&self.format).ok_or_else(|| detect_format(text.expose())) {
+            // Any two words on a line parse as a daily password.
+            Err(Some(Format::Dpw)) => return Err(say!(language, import_lines_two_words_each)),
+            Ok(format) | Err(Some(format)) => format,
+            Err(None) => {
                 let unknown = language.say(msg::import_file_format_not_recognized);
-                unsupported_export(text.expose()).unwrap_or(unknown).to_owned()
-            })?;
+                return Err(unsupported_export(text.expose()).unwrap_or(unknown).to_owned());
+            }
+        };
         format.name().clone_into(&mut self.format);
         let mut options = token_import::options(&mut call.params, format)
             .map_err(|error| language.localize(&error.into_text()))?;

@@ -387,9 +387,7 @@ mod tests {
             assert!(english.contains(text), "{text}: {english}");
         }
         let german = page(Language::De, &preview);
-        assert!(
-            german.contains("Zeile 17: kein Schlüssel") && german.contains("<span lang=\"en\">odd</span>")
-        );
+        assert!(german.contains("Zeile 17: kein Schlüssel") && german.contains(": odd"));
     }
 
     #[test]

@@ -26,6 +26,7 @@ use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::form::form_problem;
+use crate::components::item_url::item_name;
 use crate::components::pager::{Pager, page_number};
 use crate::components::token::{TokenTypeLabel, token_url};
 use crate::layout::Section;
@@ -47,7 +48,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 /// `ANY /manage/tokens/{serial}`.
 pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
-    let serial = call.path_param("serial").to_owned();
+    let serial = item_name(&call, "serial");
     let back = call.params.text("back").and_then(local_redirect).unwrap_or_default().to_owned();
     if lost::handler::is_requested(&call) {
         let back = if back.is_empty() { token_url(&serial) } else { back };

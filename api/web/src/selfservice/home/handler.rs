@@ -19,7 +19,7 @@ pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
     }
     let instructions = portal.instructions(&call).await?;
     let has_enrolled = call.params.text("did") == Some("add");
-    let next_steps = html! { (instructions) @if has_enrolled { (portal.recovery_code_offer()) } };
+    let next_steps = html! { (instructions) @if has_enrolled { (portal.recovery_code_offer(false)) } };
     let (account, methods) = (&portal.account, portal.token_cards(&call, &|_| true));
     let page = Home {
         name: portal.name(),

@@ -74,8 +74,7 @@ fn check_commas(
         name = format!("{name}, {next}");
         match find_in(cx, specs, &name, freshness) {
             Ok(_) => {
-                let problem =
-                    text!(error_for_group_name_write, name, escape_group = escape_group(&name), next);
+                let problem = text!(error_for_group_name_write, name, group = escape_group(&name), next);
                 return Err(Refusal::invalid("user", problem).into());
             }
             Err(Stop::Refuse(_)) => {}

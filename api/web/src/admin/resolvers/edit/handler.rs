@@ -10,7 +10,6 @@ use tessera_api_http::reply::Reply;
 use tessera_core::configuration::fields::{Role, by_role};
 use tessera_core::decide::impact::DraftChange;
 use tessera_core::decide::system::strict::Checked;
-use tessera_core::decide::system::submission::REVISION;
 use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, MigrateResolver, MigrationSummary, ResolverView, SetResolver, TestResolver,
     TestResolverDraft,
@@ -233,8 +232,7 @@ impl EditPage {
                 Ok(reply) => return Ok(FormOutcome::Done(reply)),
                 Err(failure) => {
                     let refusal = extract_refusal(failure)?;
-                    editor.refusal =
-                        Some(refusal.clone()).filter(|refusal| refusal.parameter() == Some(REVISION));
+                    editor.refusal = Some(refusal.clone()).filter(Refusal::is_stale);
                     placement.problem = realm_assignment::is_name_or_realm_error(&refusal)
                         .then(|| call.page_request.language.localize(&(&refusal).into()));
                     (placement.problem.is_none() && !editor.is_stale()).then(|| TestResult::from(&refusal))

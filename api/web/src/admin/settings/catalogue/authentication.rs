@@ -97,13 +97,13 @@ pub(super) const SELF_SERVICE: Group = Group {
         .details("Enrollment links need this setting. Give Tessera its own host name or port. A path is accepted with a \
              warning: the web pages work only at the root of a host, so a proxy must remove the path and also forward the root."),
         setting("selfservice.language", msg::setting_email_language, Label::EMPTY)
-            .input(Input::Choice(&[("en", msg::setting_english), ("de", msg::setting_german)]))
+            .input(Input::Language)
             .details("Applies to emails with links and to security notices."),
         setting("selfservice.auth_expiry", msg::setting_session_lifetime, Label::EMPTY).details(
             "Activity does not extend a session. A user can have 16 sessions, and a further one ends the \
              oldest.",
         ),
-        setting("oidc.session_lifetime", msg::setting_single_sign_on_lifetime, Label::EMPTY).details(
+        setting("oidc.session_lifetime", msg::setting_single_sign_on_lifetime, msg::setting_closing_browser_ends_earlier).details(
             "How long one sign-in serves OpenID Connect applications. Activity does not extend it, and a change \
              applies to later sign-ins.",
         ),

@@ -106,11 +106,17 @@ fn section(spec: &SettingSpec) -> String {
     let description = format!("{} {}", sentence(spec.help(Language::En)), spec.details);
     let text = format!("**{}** {}", sentence(spec.name(Language::En)), description.trim());
     let options = spec
-        .options()
-        .iter()
-        .filter(|(value, label)| spec.input != Input::Switch && *value != label.english());
-    let options: Vec<String> =
-        options.map(|(value, label)| format!("\n* `{value}`: {}", label.english())).collect();
+        .options(Language::En)
+        .into_iter()
+        .filter(|(value, label)| spec.input != Input::Switch && value != label);
+    let options: Vec<String> = options
+        .map(|(value, label)| {
+            format!(
+                "
+* `{value}`: {label}"
+            )
+        })
+        .collect();
     let section = format!(
         "### `{}`\n\n{}\n\n{}\n{}",
         spec.key,
