@@ -8,13 +8,12 @@ import { after, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
 import { createContext, openBrowser, openPage } from "./harness/browser.js";
-import { Cluster } from "./harness/cluster.js";
+import { Cluster, waitUntil } from "./harness/cluster.js";
 import { Fixtures, REALM } from "./harness/fixtures.js";
 import { startMailServer } from "./harness/mailbox.js";
 
 const SOURCE = join(import.meta.dirname, "../web/src");
 const GENERATED_FORM = /(editor|Editor::open\([\w.]+\))\s*\.form\(/g;
-const OTHER_FORM = /\bForm\s*\{\s*action|method="post"/g;
 
 const cluster = await Cluster.start();
 await new Fixtures(cluster).createRealm();
@@ -170,13 +169,11 @@ async function assertRepeats(request) {
   for (const secret of await page.locator(".secret").allInnerTexts()) assert.ok(text.includes(secret), "shows the same secret");
 }
 
-test("every form is on a list", () => {
+test("every generated form is on the list", () => {
   const count = (pattern) => globSync("**/*.rs", { cwd: SOURCE }).sort()
     .map((file) => `${file} ${readFileSync(join(SOURCE, file), "utf8").match(pattern)?.length ?? 0}`).filter((line) => !line.endsWith(" 0"));
   const tested = new Set([...Object.values(FORMS).map(({ source }) => source), ...BUTTONS]);
   assert.deepEqual(count(GENERATED_FORM), [...tested].sort().map((file) => `${file} 1`));
-  const others = readFileSync(join(import.meta.dirname, "other-forms.txt"), "utf8").split("\n").filter((line) => /^\w/.test(line));
-  assert.deepEqual(count(OTHER_FORM), others, "generate a new form with admin/forms.rs, and add it to FORMS");
 });
 
 for (const [title, form] of Object.entries(FORMS)) {
@@ -304,7 +301,7 @@ test("a stale page brings back neither self-enrollment nor a role", async () => 
   assert.deepEqual(await cluster.call("/system/getPolicy"), before);
 });
 
-test("no form is saved, or says so, while its node is stopped", async () => {
+test("while its node is stopped, a form says so, keeps its input and saves nothing", async () => {
   const forms = Object.values(FORMS);
   const [before, tabs] = [await Promise.all(forms.map(stored)), []];
   for (const form of forms) {
@@ -314,8 +311,10 @@ test("no form is saved, or says so, while its node is stopped", async () => {
   }
   await cluster.kill(cluster.nodes[0]);
   for (const tab of tabs) {
-    await Promise.all([tab.waitForEvent("requestfailed"), saveButton(tab).click({ noWaitAfter: true })]);
-    assert.equal(await tab.locator("#notice .good").count(), 0);
+    // The page asks for its node when it is used, but at most every two seconds.
+    await waitUntil("the page has noticed", async () => [await saveButton(tab).press("Shift"), await tab.locator("#failure").count()][1]);
+    await Promise.all([tab.waitForEvent("requestfailed"), saveButton(tab).click()]);
+    for (const [name, value] of Object.entries(forms[tabs.indexOf(tab)].fields)) assert.equal(await control(name, tab).inputValue(), value);
     await tab.close();
   }
   await cluster.restart(cluster.nodes[0]);

@@ -20,17 +20,22 @@ function showFailure(text) {
 // A form that loads a page would end on the browser's error page, without its input. Waiting for an answer at every
 // submission would slow all of them down, so the page asks while the user is still on the way to the button.
 const PROBE_INTERVAL_MS = 2000;
-let [isReachable, probedAt, isResending] = [true, Date.now(), false];
+let [isReachable, probedAt, isResending] = [true, 0, false];
+/** The form that is loading the next page. */
+let pending = { content: "", until: 0 };
 
 async function probe() {
   probedAt = Date.now();
   const reply = await fetch("/static/tessera.css", { method: "HEAD", cache: "no-store" }).catch(() => undefined);
   // A load balancer answers for nodes that have all stopped.
+  const wasReachable = isReachable;
   isReachable = (reply?.status ?? 503) < 500;
+  // Leaving the page also aborts the request.
+  if (isReachable !== wasReachable && Date.now() >= pending.until) showFailure(isReachable ? undefined : pageText("offline"));
   return isReachable;
 }
 
-for (const type of ["focusin", "input", "pointerover"]) {
+for (const type of ["keydown", "input", "pointerover"]) {
   document.addEventListener(type, (event) => {
     const isInForm = event.target instanceof Element && event.target.closest("form[method=post]");
     if (isInForm && Date.now() - probedAt >= PROBE_INTERVAL_MS) void probe();
@@ -52,7 +57,6 @@ window.addEventListener("submit", async (event) => {
 
 // A second click would cancel the first request, whose result the user would then never see.
 const REPEAT_MS = 10 * 1000;
-let pending = { content: "", until: 0 };
 window.addEventListener("pageshow", () => (pending.until = 0));
 
 window.addEventListener("submit", (event) => {

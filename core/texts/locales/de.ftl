@@ -217,6 +217,9 @@ common_use_my_passkey = Passkey verwenden
 common_unknown_action_action = unbekannte Aktion „{ $action }“
 common_unknown_action = unbekannte Aktion
 common_application_name_not_found = Anwendung { $name } nicht gefunden
+common_pin = PIN
+common_code = Code
+common_administrator = Administrator
 
 ## Action
 
@@ -394,6 +397,7 @@ admin_system_policies = System-Richtlinien
 admin_current_password = Aktuelles Passwort
 admin_at_least_8_characters = Mindestens 8 Zeichen.
 admin_new_password = Neues Passwort
+admin_resolver = Resolver
 
 ## API key
 
@@ -623,6 +627,8 @@ app_log_in = Anmelden
 app_test_login_at_name = Anmeldung bei { $name } testen
 app_second_step_required = Zweiter Schritt nötig
 app_radius_client_id_not = RADIUS-Client { $id } nicht gefunden
+app_issuer = Issuer
+app_scopes = Scopes
 
 ## Audit
 
@@ -1008,6 +1014,8 @@ branding_png_jpeg_gif_webp = PNG, JPEG, GIF, WebP oder SVG, bis { $logo_kib_max 
 branding_file_too_large_scale = Die Datei ist zu groß. Verkleinern Sie das Bild auf etwa 100 Pixel Höhe.
 branding_file_format_not_supported = Die Datei hat keines dieser Formate.
 branding_remove_logo = Logo entfernen
+branding_banner = Banner
+branding_logo = Logo
 
 ## Cluster
 
@@ -1164,6 +1172,9 @@ cluster_if_zone_fails_cluster = Fällt diese Zone aus, geht das Quorum verloren.
 cluster_check_autopilot_leader_zone = Prüfen Sie autopilot.leader_zone und node.zone in der Konfiguration der Knoten.
 cluster_synchronize_hosts_clock_with = Synchronisieren Sie die Uhr des Hosts per NTP.
 cluster_failed_read_audit_log = Das Audit-Log konnte nicht gelesen werden: { $error }
+cluster_pins = PINs
+cluster_leader = Leader
+cluster_follower = Follower
 
 ## Context
 
@@ -1453,6 +1464,7 @@ enroll_motp = mOTP
 enroll_signing_app_ocra2 = Signatur-App (OCRA2)
 enroll_security_key = Sicherheitsschlüssel
 enroll_do_not_permission_enroll = Sie dürfen keine Token ausrollen oder zuweisen
+enroll_hash = Hash
 
 ## Error
 
@@ -1885,6 +1897,7 @@ error_application_name_checks_first = Die Anwendung { $name } prüft den ersten 
 error_application_already_key = Die Anwendung hat diesen Schlüssel bereits
 error_public_client_no_secret_revoke = Ein öffentlicher Client hat kein Secret; widerrufen Sie zuerst die Schlüssel der Anwendung
 error_seed_only_bytes_bytes = der Seed hat nur { $bytes } Bytes, braucht aber mindestens { $min }
+error_token_serial_not_deleted = Das Token { $serial } ist nicht gelöscht; löschen Sie es zuerst
 
 ## Field
 
@@ -2128,6 +2141,7 @@ history_apply_changes = Änderungen anwenden
 history_added = hinzugefügt
 history_removed = entfernt
 history_there_no_differences = Es gibt keine Unterschiede.
+history_version = Version{" "}
 
 ## Impact
 
@@ -2325,6 +2339,7 @@ import_user_login_not_found_in = Benutzer { $login } nicht im Realm { $realm } g
 import_token_already_exists_with_inline = das Token existiert bereits mit { $differences }
 import_token_already_exists_with_another_seed = das Token existiert bereits mit einem anderen Seed
 import_lines_two_words_each = Die Zeilen bestehen aus je zwei Wörtern, daher ist das Format nicht sicher. Wenn es Tagespasswörter sind, wählen Sie dieses Format. Wenn es Seriennummern und Seeds von OTP-Token sind, trennen Sie sie durch ein Komma.
+import_tab = Tab
 
 ## Invitation
 
@@ -2723,7 +2738,7 @@ policy_import_count_policies =
         [one] { $count } Richtlinie importieren
        *[other] { $count } Richtlinien importieren
     }
-policy_count_new_len_changed = { $count } neu · { $len } geändert · { $unchanged } unverändert
+policy_count_new_changed = { $count } neu · { $changed } geändert · { $unchanged } unverändert
 policy_new = Neu
 policy_changed = Geändert
 policy_choose_another_file = Andere Datei wählen
@@ -2767,6 +2782,7 @@ policy_no_matching_policies = Keine Treffer.
 policy_title_will_no_longer = „{ $title }“ gilt dann nicht mehr ({ $conditions }). Das lässt sich nicht rückgängig machen. Sie können die Richtlinie stattdessen deaktivieren.
 policy_policy_name_not_found = Richtlinie „{ $name }“ nicht gefunden
 policy_no_administrator_would_able_change = Kein Administrator könnte danach noch Richtlinien ändern
+policy_policy_changed_so_not = Die Richtlinie wurde geändert und daher nicht gelöscht. Das ist ihre aktuelle Fassung.
 
 ## Portal
 
@@ -3323,6 +3339,7 @@ role_owner = Inhaber
 role_help_desk = Helpdesk
 role_custom = Individuell
 role_all_users_resolver = Alle Benutzer aus { $resolver }
+role_auditor = Auditor
 
 ## Self service
 
@@ -3563,6 +3580,7 @@ settings_on = An
 settings_name_changed_from_before = { $name }: jetzt { $after }, vorher { $before }
 settings_name_saved = { $name }: gespeichert
 settings_saved_names = Gespeichert: { $names }
+settings_branding = Branding
 
 ## Sign in
 
@@ -3629,6 +3647,7 @@ sink_syslog_no_acknowledgements_behind = Syslog kennt keine Bestätigungen. Akti
 sink_signing_secret_for_name = Signatur-Secret für { $name }
 sink_copy_now_will_not = Kopieren Sie es jetzt. Es wird nicht erneut angezeigt.
 sink_receiver_verifies_requests_with = Der Empfänger prüft Anfragen mit diesem Secret und einer Standard-Webhooks-Bibliothek.
+sink_framing = Framing
 
 ## Subscription
 
@@ -3839,6 +3858,7 @@ token_signing_app = Signatur-App
 token_qr_code_scan = QR-Code scannen
 token_phone_approval = Bestätigung am Handy
 token_more_than_max_tokens = Mehr als { $max_tokens } Token passen; schränken Sie die Suche ein
+token_expected_date_and_time = erwartet werden Datum und Uhrzeit
 
 ## Undo
 

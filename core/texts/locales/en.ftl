@@ -225,6 +225,9 @@ common_use_my_passkey = Use my passkey
 common_unknown_action_action = unknown action '{ $action }'
 common_unknown_action = unknown action
 common_application_name_not_found = application { $name } not found
+common_pin = PIN
+common_code = Code
+common_administrator = Administrator
 
 ## Action
 
@@ -402,6 +405,7 @@ admin_system_policies = system policies
 admin_current_password = Current password
 admin_at_least_8_characters = At least 8 characters.
 admin_new_password = New password
+admin_resolver = Resolver
 
 ## API key
 
@@ -631,6 +635,8 @@ app_log_in = Log in
 app_test_login_at_name = Test a login at { $name }
 app_second_step_required = Second step required
 app_radius_client_id_not = RADIUS client { $id } not found
+app_issuer = Issuer
+app_scopes = Scopes
 
 ## Audit
 
@@ -1016,6 +1022,8 @@ branding_png_jpeg_gif_webp = PNG, JPEG, GIF, WebP or SVG, up to { $logo_kib_max 
 branding_file_too_large_scale = This file is too large. Scale the image down to a height of about 100 pixels.
 branding_file_format_not_supported = This file format is not supported.
 branding_remove_logo = Remove the logo
+branding_banner = Banner
+branding_logo = Logo
 
 ## Cluster
 
@@ -1172,6 +1180,9 @@ cluster_if_zone_fails_cluster = If this zone fails, the cluster loses quorum. Sp
 cluster_check_autopilot_leader_zone = Check autopilot.leader_zone and node.zone in the nodes’ configuration.
 cluster_synchronize_hosts_clock_with = Synchronize the host’s clock with NTP.
 cluster_failed_read_audit_log = failed to read the audit log: { $error }
+cluster_pins = PINs
+cluster_leader = Leader
+cluster_follower = Follower
 
 ## Context
 
@@ -1461,6 +1472,7 @@ enroll_motp = mOTP
 enroll_signing_app_ocra2 = Signing app (OCRA2)
 enroll_security_key = Security key
 enroll_do_not_permission_enroll = you do not have permission to enroll or assign tokens
+enroll_hash = Hash
 
 ## Error
 
@@ -1893,6 +1905,7 @@ error_application_name_checks_first = application { $name } checks the first fac
 error_application_already_key = the application already has this key
 error_public_client_no_secret_revoke = a public client has no secret; revoke the application's keys first
 error_seed_only_bytes_bytes = the seed has only { $bytes } bytes, but needs at least { $min }
+error_token_serial_not_deleted = token { $serial } is not deleted; delete it first
 
 ## Field
 
@@ -2140,6 +2153,7 @@ history_apply_changes = Apply changes
 history_added = added
 history_removed = removed
 history_there_no_differences = There are no differences.
+history_version = Version{" "}
 
 ## Impact
 
@@ -2345,6 +2359,7 @@ import_user_login_not_found_in = user { $login } not found in realm { $realm }; 
 import_token_already_exists_with_inline = the token already exists with { $differences }
 import_token_already_exists_with_another_seed = the token already exists with another seed
 import_lines_two_words_each = The lines have two words each, so the format is not certain. If these are daily passwords, select that format. If they are the serials and seeds of OTP tokens, put a comma between them.
+import_tab = Tab
 
 ## Invitation
 
@@ -2743,7 +2758,7 @@ policy_import_count_policies =
         [one] Import { $count } policy
        *[other] Import { $count } policies
     }
-policy_count_new_len_changed = { $count } new · { $len } changed · { $unchanged } unchanged
+policy_count_new_changed = { $count } new · { $changed } changed · { $unchanged } unchanged
 policy_new = New
 policy_changed = Changed
 policy_choose_another_file = Choose another file
@@ -2787,6 +2802,7 @@ policy_no_matching_policies = No matching policies.
 policy_title_will_no_longer = “{ $title }” will no longer apply ({ $conditions }). This cannot be undone. To keep the policy, disable it instead.
 policy_policy_name_not_found = policy '{ $name }' not found
 policy_no_administrator_would_able_change = no administrator would be able to change policies
+policy_policy_changed_so_not = The policy has changed, so it was not deleted. This is its current version.
 
 ## Portal
 
@@ -3343,6 +3359,7 @@ role_owner = Owner
 role_help_desk = Help desk
 role_custom = Custom
 role_all_users_resolver = All users of { $resolver }
+role_auditor = Auditor
 
 ## Self service
 
@@ -3583,6 +3600,7 @@ settings_on = On
 settings_name_changed_from_before = { $name }: changed from { $before } to { $after }
 settings_name_saved = { $name }: saved
 settings_saved_names = Saved: { $names }
+settings_branding = Branding
 
 ## Sign in
 
@@ -3649,6 +3667,7 @@ sink_syslog_no_acknowledgements_behind = Syslog has no acknowledgements. Behind 
 sink_signing_secret_for_name = Signing secret for { $name }
 sink_copy_now_will_not = Copy it now. It will not be shown again.
 sink_receiver_verifies_requests_with = The receiver verifies requests with this secret and a Standard Webhooks library.
+sink_framing = Framing
 
 ## Subscription
 
@@ -3875,6 +3894,7 @@ token_signing_app = Signing app
 token_qr_code_scan = QR code scan
 token_phone_approval = Phone approval
 token_more_than_max_tokens = more than { $max_tokens } tokens match; narrow the search
+token_expected_date_and_time = expected a date and time
 
 ## Undo
 

@@ -23,7 +23,7 @@ pub(crate) use self::field::{ADD_ROW, Control, Field, Group, switch_value};
 use self::field::{Frame, Shown};
 use super::context::AdminContext;
 use super::flash::{self, Flash, session_csrf};
-use crate::components::form::problem_text;
+use crate::components::form::{problem_text, refusal_of};
 use crate::components::{Form, Note, Tone, button, hidden_input};
 use crate::layout::Notice;
 
@@ -45,14 +45,15 @@ impl Editor {
         // A link must not preset weaker rules.
         let names = call.params.iter().filter(|_| call.page_request.is_post);
         let values = |name| call.params.list(name).into_iter().map(SecretText::new).collect();
-        let sent = call.params.text(REVISION).filter(|_| call.page_request.is_post);
         Self {
             language: call.page_request.language,
             csrf: session_csrf(call).to_owned(),
             typed: names.map(|(name, _)| (name.to_owned(), values(name))).collect(),
-            revision: sent
-                .and_then(|text| text.parse().ok())
-                .unwrap_or_else(|| call.shared.node.configuration().revision.0),
+            // A form that does not say when it was opened may be of any age.
+            revision: match call.page_request.is_post {
+                true => call.params.text(REVISION).and_then(|text| text.parse().ok()).unwrap_or(0),
+                false => call.shared.node.configuration().revision.0,
+            },
             is_partial: call.page_request.is_fragment,
             refusal: None,
         }
@@ -93,10 +94,7 @@ impl Editor {
 
     /// Keeps a refusal to show it with the form. Other failures are passed on, because their outcome is unknown.
     pub(crate) fn refuse(&mut self, failure: Failure) -> Result<(), Failure> {
-        match failure {
-            Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => self.refusal = Some(refusal),
-            Failure::Status { .. } | Failure::Run(_) => return Err(failure),
-        }
+        self.refusal = Some(refusal_of(failure)?);
         Ok(())
     }
 

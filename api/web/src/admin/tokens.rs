@@ -3,6 +3,7 @@
 mod actions;
 mod bulk;
 mod detail;
+mod edit;
 pub(crate) mod handler;
 pub(crate) mod link_page;
 pub(crate) mod lost;

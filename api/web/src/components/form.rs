@@ -83,14 +83,17 @@ pub(crate) fn problem_text(language: Language, refusal: &Refusal) -> String {
     text
 }
 
-/// Returns the text of a refusal, to show the form again with it. Other failures are passed on.
-pub(crate) fn form_problem(call: &Call, failure: Failure) -> Result<String, Failure> {
+/// Returns a refusal, to show the form again with it. Other failures are passed on, because their outcome is unknown.
+pub(crate) fn refusal_of(failure: Failure) -> Result<Refusal, Failure> {
     match failure {
-        Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => {
-            Ok(problem_text(call.page_request.language, &refusal))
-        }
+        Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => Ok(refusal),
         Failure::Status { .. } | Failure::Run(_) => Err(failure),
     }
+}
+
+/// Returns the text of [`refusal_of`].
+pub(crate) fn form_problem(call: &Call, failure: Failure) -> Result<String, Failure> {
+    Ok(problem_text(call.page_request.language, &refusal_of(failure)?))
 }
 
 /// Renders an `<input>` of type `kind`.

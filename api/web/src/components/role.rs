@@ -6,9 +6,9 @@ use tessera_texts::{Language, msg, say};
 pub(crate) const fn role_label(language: Language, role: Role) -> &'static str {
     match role {
         Role::Owner => language.say(msg::role_owner),
-        Role::Administrator => "Administrator",
+        Role::Administrator => language.say(msg::common_administrator),
         Role::HelpDesk => language.say(msg::role_help_desk),
-        Role::Auditor => "Auditor",
+        Role::Auditor => language.say(msg::role_auditor),
         Role::Custom => language.say(msg::role_custom),
     }
 }

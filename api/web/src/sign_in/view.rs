@@ -47,7 +47,7 @@ impl PasswordStep<'_> {
                         input.input #password type="password" name="password" autocomplete="current-password" required autofocus[!self.login.is_empty()];
                     }))
                     @if self.has_code_field {
-                        (field("otp", "Code", viewer.say(msg::sign_in_leave_empty_use_another), None,
+                        (field("otp", viewer.say(msg::common_code), viewer.say(msg::sign_in_leave_empty_use_another), None,
                             &html! { input.input #otp name="otp" autocomplete="one-time-code" aria-describedby="otp-help"; }))
                     }
                     @if realms.len() > 1 { (field("realm", viewer.say(msg::sign_in_realm), "", None, &dropdown("realm", &realms, self.realm))) }

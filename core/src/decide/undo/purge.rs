@@ -2,13 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use tessera_texts::text;
+
 use super::eligibility::protected_serials;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::rights::token_selection::{audit_realms, audit_tokens};
 use crate::decide::rights::{granted_realms, permission_denied, require_permission_for_tokens};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::tokens::undo_journal::{entries_of, key_of};
-use crate::decision::{Stop, required};
+use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::user::Serial;
 
@@ -16,6 +18,25 @@ use crate::user::Serial;
 pub struct Purge {
     /// The serial of an existing or removed token, without wildcards.
     pub serial: Option<String>,
+}
+
+/// A [`Purge`] from a page that showed the token as deleted. It must not hit a token that was restored or enrolled since.
+#[derive(Clone, Debug)]
+pub struct PurgeDeleted(pub Serial);
+
+impl Request for PurgeDeleted {
+    type Reply = ();
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let (serial, exists) = (&self.0, cx.view.token(&self.0).is_some());
+        // Its permission check comes first, and a refusal discards its writes.
+        Purge { serial: Some(serial.to_string()) }.decide(cx)?;
+        if exists {
+            return Err(Refusal::Conflict(text!(error_token_serial_not_deleted, serial)).into());
+        }
+        Ok(())
+    }
 }
 
 impl Request for Purge {

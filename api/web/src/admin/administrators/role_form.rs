@@ -78,7 +78,7 @@ impl RoleForm {
                 }
             }
             fieldset {
-                legend.label { "Realms" }
+                legend.label { (language.say(msg::common_realms)) }
                 (realm(ALL_REALMS, language.say(msg::common_all_realms)))
                 @for name in &self.available_realms { (realm(name, name)) }
                 p.soft.small { (language.say(msg::admin_audit_log_settings_and)) }
@@ -92,7 +92,7 @@ impl RoleForm {
             self.available_resolvers.iter().map(|name| (&**name, &**name)).collect();
         let alternative = language.say(msg::admin_for_single_user_instead);
         html! {
-            (field("resolver", "Resolver", "", None, &dropdown("resolver", &options, resolver.as_deref().unwrap_or_default())))
+            (field("resolver", language.say(msg::admin_resolver), "", None, &dropdown("resolver", &options, resolver.as_deref().unwrap_or_default())))
             (field("group", language.say(msg::common_group), "", None,
                 &self.groups.input(language, "group", group.as_deref().unwrap_or_default())))
             (field("username", language.say(msg::common_username), alternative, None,

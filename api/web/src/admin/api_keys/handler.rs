@@ -6,14 +6,17 @@ use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::audit::{patterns, search_failure};
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
-use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, REALM, RevokeApiKey};
+use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, NewApiKey, REALM, RevokeApiKey};
+use tessera_core::decide::system::submission::Submission;
 use tessera_core::decision::Refusal;
+use tessera_core::record::Key as RecordKey;
 use tessera_core::time::UnixMillis;
 use tessera_texts::text;
 
 use super::view::{ApiKeysPage, Dialog, Draft, Expiry, Key, new_key_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::admin::forms::Editor;
 use crate::admin::settings::view::Tab;
 use crate::components::form::form_problem;
 use crate::layout::Section;
@@ -63,9 +66,16 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
                 scopes: draft.scopes.iter().map(|scope| format!("{scope}{suffix}")).collect(),
                 lifetime: days.map(|days| days.saturating_mul(DAY)),
             };
-            let new = call.run_as_action("admins/keys/create", request).await?;
+            let submission = Editor::open(call).submission(
+                request,
+                vec![RecordKey::ApiKey(draft.name.as_str().into())],
+                true,
+            );
+            let submission =
+                Submission { generated_secret: |new: &NewApiKey| Some(new.key.clone()), ..submission };
+            let key = call.run_as_action("admins/keys/create", submission).await?.secret.unwrap_or_default();
             let ctx = AdminContext::open(call, Section::Administrators).await?;
-            let page = new_key_page(ctx.language, &draft.name, new.key.expose());
+            let page = new_key_page(ctx.language, &draft.name, key.expose());
             Ok(ctx.page(Tab::Keys.name(ctx.language), &page, None))
         }
         Dialog::Revoke(name) => {

@@ -44,7 +44,7 @@ impl Connection<'_> {
         html! {
             dl.facts {
                 dt { (language.say(msg::common_type)) } dd { (kind_label(language, record.kind)) }
-                @if !record.is_linotp() { dt { "Realm" } dd { (record.realm) } }
+                @if !record.is_linotp() { dt { (language.say(msg::common_realm)) } dd { (record.realm) } }
                 @if !addresses.is_empty() { dt { (language.say(msg::common_addresses)) } dd { (addresses.join(", ")) } }
                 @for client in &self.entry.radius_clients {
                     dt { (language.say(msg::app_radius_client)) }
@@ -160,10 +160,10 @@ pub(super) fn radius_settings(call: &Call, language: Language, is_tls: bool) -> 
         dl.facts {
             dt { (language.say(msg::common_servers)) } dd { (hosts.join(", ")) }
             @if let Some(listener) = listener {
-                dt { "Port" } dd { (listener.port()) " (" (transport) ")" @if urls.len() > 1 { span.soft { (say!(language, app_on_node, node)) } } }
+                dt { (language.say(msg::field_port)) } dd { (listener.port()) " (" (transport) ")" @if urls.len() > 1 { span.soft { (say!(language, app_on_node, node)) } } }
             }
             dt { (language.say(msg::app_authentication)) } dd { "PAP" }
-            dt { "Timeout" } dd { (language.say(msg::app_at_least_15_seconds)) }
+            dt { (language.say(msg::field_timeout_label)) } dd { (language.say(msg::app_at_least_15_seconds)) }
         }
     }
 }

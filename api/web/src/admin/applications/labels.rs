@@ -38,7 +38,7 @@ pub(super) fn rules(language: Language, record: &ApplicationV1, status: Option<&
         (say(msg::app_log_in_with))
         @match record.first_factor {
             FirstFactor::Password => { (say(msg::app_their)) b { (say(msg::app_password)) } (say(msg::common_and)) }
-            FirstFactor::Pin => { (say(msg::app_their_prefix)) b { "PIN" } (say(msg::common_and)) }
+            FirstFactor::Pin => { (say(msg::app_their_prefix)) b { (language.say(msg::common_pin)) } (say(msg::common_and)) }
             FirstFactor::Application => {}
         }
         @if let Some(methods) = &record.methods {

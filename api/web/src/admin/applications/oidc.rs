@@ -59,11 +59,11 @@ pub(super) fn client_settings(language: Language, entry: &ApplicationEntry) -> H
     html! {
         dl.facts {
             @if let Some(issuer) = &entry.issuer {
-                dt { "Issuer" } dd.code { (issuer) }
+                dt { (language.say(msg::app_issuer)) } dd.code { (issuer) }
                 dt { (language.say(msg::app_discovery_url)) } dd.code { (issuer) "/.well-known/openid-configuration" }
             }
             dt { (language.say(msg::app_client_id)) } dd.code { (entry.application.name) }
-            dt { "Scopes" } dd.code { "openid profile email groups" }
+            dt { (language.say(msg::app_scopes)) } dd.code { "openid profile email groups" }
             dt { (language.say(msg::common_signature)) } dd { (client.algorithm.name()) }
             dt { "PKCE" } dd { "S256, " (if client.is_public { language.say(msg::app_required) } else { language.say(msg::app_recommended) }) }
         }

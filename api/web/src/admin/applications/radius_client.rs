@@ -91,7 +91,8 @@ fn fields<'a>(
     let (name, secret_help) = match client {
         Some(client) => (Field::hidden("name", client.name.as_str()), say(msg::app_leave_empty_keep_current)),
         None => (
-            Field::new("name", "Name", Text).help(say(msg::app_name_without_spaces_such)),
+            Field::new("name", language.say(msg::common_name), Text)
+                .help(say(msg::app_name_without_spaces_such)),
             say(msg::common_leave_empty_generate_one),
         ),
     };
@@ -105,7 +106,7 @@ fn fields<'a>(
         Field::new("nas_identifier", "NAS-Identifier", Text)
             .values(client.and_then(|client| client.options.nas_identifier.as_deref()))
             .help(say(msg::app_only_needed_if_several)),
-        Field::new("realm", "Realm", Choice(realms))
+        Field::new("realm", language.say(msg::common_realm), Choice(realms))
             .values(client.and_then(|client| Some(client.record.realm.as_ref()?.as_str()))),
         Field::new("secret", say(msg::common_shared_secret), Secret).help(secret_help),
         Field::new("certificate", say(msg::app_certificate_hostname), Text)

@@ -46,7 +46,7 @@ pub(super) async fn page(
         _ if record.is_linotp() => language.say(msg::app_pin_or_password_and),
         FirstFactor::Password => language.say(msg::app_password_followed_by_code),
         FirstFactor::Pin => language.say(msg::app_pin_followed_by_code),
-        FirstFactor::Application => "Code",
+        FirstFactor::Application => language.say(msg::common_code),
     };
     let help = language.say(msg::common_real_login_uses_up);
     let content = html! {

@@ -240,8 +240,8 @@ fn column_heads(language: Language) -> Html {
             span { (language.say(msg::common_time)) }
             span { (language.say(msg::common_user)) }
             span { (language.say(msg::audit_event)) }
-            span { "Details" }
-            span.from { "Client" }
+            span { (language.say(msg::audit_details)) }
+            span.from { (language.say(msg::audit_client)) }
         }
     }
 }
@@ -333,8 +333,8 @@ fn columns(language: Language, row: &Row) -> Html {
         (language.say(msg::common_token), "serial", &stored.serial),
         (language.say(msg::common_type), "token_type", &stored.token_type),
         (language.say(msg::common_user), "user", &stored.user),
-        ("Realm", "realm", &stored.realm),
-        ("Administrator", "administrator", &stored.administrator),
+        (language.say(msg::common_realm), "realm", &stored.realm),
+        (language.say(msg::common_administrator), "administrator", &stored.administrator),
         (language.say(msg::audit_client), "client", &stored.client),
         (language.say(msg::common_node), "linotp_server", &stored.server),
         (language.say(msg::audit_request), "X-Request-Id", &stored.request_id),

@@ -72,7 +72,7 @@ impl BrandingPage<'_> {
                     (line(name, language.say(msg::common_organization_name), language.say(msg::branding_shown_in_portal_in)))
                     (self.logo_field(language))
                     (line(accent, language.say(msg::branding_accent_colour), language.say(msg::branding_for_buttons_and_links)))
-                    (line(banner, "Banner", language.say(msg::branding_optional_text_at_top)))
+                    (line(banner, language.say(msg::branding_banner), language.say(msg::branding_optional_text_at_top)))
                     @if self.may_write { div.buttons { button.button.main { (language.say(msg::common_save)) } } }
                 }
             }
@@ -91,7 +91,7 @@ impl BrandingPage<'_> {
             input.input #logo type="file" name="logo" accept=".png,.jpg,.jpeg,.gif,.webp,.svg" aria-describedby="logo-help";
         };
         html! {
-            (field("logo", "Logo", &help, problem, &input))
+            (field("logo", language.say(msg::branding_logo), &help, problem, &input))
             @if self.has_logo { (checkbox("remove_logo", "1", false, language.say(msg::branding_remove_logo))) }
         }
     }

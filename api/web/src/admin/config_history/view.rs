@@ -76,7 +76,7 @@ impl HistoryView<'_> {
         html! {
             li {
                 p {
-                    a href={ (DIFF_URL) "?to=" (change.version) } { "Version " (change.version) }
+                    a href={ (DIFF_URL) "?to=" (change.version) } { (self.language.say(msg::history_version)) (change.version) }
                     ": " (change.first_items.join(", "))
                     @if more > 0 { (say!(self.language, history_and_more_more, more)) }
                 }
@@ -137,7 +137,7 @@ impl HistoryView<'_> {
             },
             Err(problem) => {
                 let title = language.say(msg::history_nothing_changed);
-                Note { tone: Tone::Error, title, text: problem, buttons: None }.banner()
+                html! { div role="alert" { (Note { tone: Tone::Error, title, text: problem, buttons: None }.banner()) } }
             }
         };
         self.subpage(&rollback_title(language, target), &content)

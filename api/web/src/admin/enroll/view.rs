@@ -177,7 +177,7 @@ impl EnrollForm<'_> {
                 details open[self.method == EnrollMethod::PinOnly] {
                     @if self.offers_pin {
                         summary { (language.say(msg::enroll_pin_and_description)) }
-                        (field("pin", "PIN", language.say(msg::enroll_optional_entered_before_code), None,
+                        (field("pin", language.say(msg::common_pin), language.say(msg::enroll_optional_entered_before_code), None,
                             &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password"; }))
                     } @else {
                         summary { (language.say(msg::enroll_description_and_serial)) }
@@ -205,7 +205,7 @@ impl EnrollForm<'_> {
             div.pair {
                 (field("user", language.say(msg::common_username), language.say(msg::enroll_leave_empty_create_unassigned), None,
                     &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" spellcheck="false" autofocus; }))
-                (field("realm", "Realm", "", None, &dropdown("realm", &realms, self.realm)))
+                (field("realm", language.say(msg::common_realm), "", None, &dropdown("realm", &realms, self.realm)))
             }
         }
     }
@@ -273,7 +273,7 @@ impl EnrollForm<'_> {
     fn serial_field(&self, language: Language) -> Html {
         let input = html! {
             input.input name="serial" id="serial" list="stock" autocomplete="off" autocapitalize="none" spellcheck="false" required
-                value=(self.unassigned_serials.first().filter(|_| self.unassigned_serials.len() == 1).map_or("", String::as_str));
+                value=(self.unassigned_serials.first().filter(|_| self.unassigned_serials.len() == 1).filter(|_| self.serial.is_empty()).map_or(self.serial, String::as_str));
             datalist #stock { @for serial in self.unassigned_serials { option value=(serial) {} } }
         };
         let help = language.say(msg::enroll_printed_on_back_can);
@@ -301,7 +301,7 @@ fn advanced_options(language: Language, is_time_based: bool) -> Html {
             div.pair {
                 (field("otplen", language.say(msg::common_code_length), "", None,
                     &dropdown("otplen", &[("", default_label), ("6", "6"), ("8", "8")], "")))
-                (field("hashlib", "Hash", "", None,
+                (field("hashlib", language.say(msg::enroll_hash), "", None,
                     &dropdown("hashlib", &[("", default_label), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], "")))
                 @if is_time_based {
                     (field("timeStep", language.say(msg::common_time_step_seconds), "", None,
@@ -324,7 +324,7 @@ fn remote_fields(language: Language) -> Html {
 
 fn radius_fields(language: Language) -> Html {
     html! {
-        (text_field("radius.server", "Server", "radius.example.com:1812", ""))
+        (text_field("radius.server", language.say(msg::field_server), "radius.example.com:1812", ""))
         (text_field("radius.user", language.say(msg::enroll_remote_user), "", ""))
         (secret_field("radius.secret", language.say(msg::common_shared_secret), ""))
     }

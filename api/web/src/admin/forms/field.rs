@@ -21,6 +21,7 @@ pub(crate) enum Control<'a> {
     Text,
     Number,
     Date,
+    DateTime,
     Lines,
     /// Never shows a value.
     Secret,
@@ -227,6 +228,7 @@ impl<'a> Shown<'a> {
                 Control::Text => (line("text", None)),
                 Control::Number => (line("text", Some("numeric"))),
                 Control::Date => (line("date", None)),
+                Control::DateTime => (line("datetime-local", None)),
                 Control::Secret => (line("password", None)),
                 // Browsers drop the first line break of a textarea.
                 Control::Lines | Control::SecretLines => {

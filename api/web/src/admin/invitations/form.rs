@@ -77,7 +77,7 @@ impl InvitationForm<'_> {
             div.work.invitations {
                 div { (parent_links(language)) h1 { (language.say(msg::invitation_invite_users)) } }
                 @if self.realms.len() > 1 {
-                    nav.chips aria-label="Realms" {
+                    nav.chips aria-label=(language.say(msg::common_realms)) {
                         @for realm in self.realms {
                             @let filter = UserFilter { realm: realm.to_string(), ..self.filter.clone() };
                             a.chip href={ "/manage/invitations/new?" (filter_query(&filter)) }
@@ -86,7 +86,7 @@ impl InvitationForm<'_> {
                     }
                 }
                 @if let Some(text) = self.problem {
-                    (Note { tone: Tone::Error, title: language.say(msg::invitation_no_invitations_sent), text, buttons: None }.inline())
+                    div role="alert" { (Note { tone: Tone::Error, title: language.say(msg::invitation_no_invitations_sent), text, buttons: None }.inline()) }
                 }
                 (resolver_warnings(language, self.recipients))
                 (self.missing_configuration(language))
@@ -156,7 +156,7 @@ impl InvitationForm<'_> {
         html! {
             p { (language.say(msg::invitation_each_user_receives_personal)) }
             dl.facts {
-                dt { "Realm" } dd { (realm) }
+                dt { (language.say(msg::common_realm)) } dd { (realm) }
                 @if !group.is_empty() { dt { (language.say(msg::common_group)) } dd { (group) } }
                 @if !search.is_empty() { dt { (language.say(msg::invitation_search)) } dd { (search) } }
                 dt { (language.say(msg::common_not_enrolled)) }

@@ -190,7 +190,7 @@ impl Editor<'_> {
             }
             datalist #from-options { @for client in self.radius_clients { option value=(client.name) { (client.addresses().join(", ")) } } }
             (self.field_errors(&PolicyField::User, users))
-            (self.field_errors(&PolicyField::Realm, "Realm"))
+            (self.field_errors(&PolicyField::Realm, language.say(msg::common_realm)))
             (self.field_errors(&PolicyField::Client, addresses))
             (self.field_errors(&PolicyField::Time, language.say(msg::common_time)))
             p.soft.small {
@@ -207,7 +207,12 @@ impl Editor<'_> {
         let options: Vec<(String, String)> = any.into_iter().chain(all).collect();
         let other = language.say(msg::policy_these_realms);
         let hint = language.say(msg::policy_office_partners);
-        dropdown_or_text_field(["where", "wheres"], &options, (realm, other), ("Realm", hint))
+        dropdown_or_text_field(
+            ["where", "wheres"],
+            &options,
+            (realm, other),
+            (language.say(msg::common_realm), hint),
+        )
     }
 
     fn time(&self, language: Language) -> Html {

@@ -143,20 +143,18 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
         Ok(PolicyUpdateOutcome::Done) => {
             Ok(Flash::new("remove", name).redirect_to(call, view::POLICIES_PATH))
         }
-        // The policy was changed concurrently. Show the current version and ask for confirmation again.
-        Ok(PolicyUpdateOutcome::Conflict(Some(_))) => Ok(see_other(&format!("{}?ask=remove", url(name)))),
-        Ok(PolicyUpdateOutcome::Conflict(None)) => Ok(see_other(view::POLICIES_PATH)),
-        Err(Failure::Refused { refusal, .. }) => {
-            let draft = load_draft(call, name).await?;
+        Ok(PolicyUpdateOutcome::Conflict(Some(current))) => {
+            let problem = say!(call.page_request.language, policy_policy_changed_so_not);
             redisplay_form(
                 call,
-                draft,
-                SaveError {
-                    problem: Some(problem_text(call.page_request.language, &refusal)),
-                    ..SaveError::default()
-                },
+                Draft::from_policy(&current),
+                SaveError { problem: Some(problem), ..SaveError::default() },
             )
             .await
+        }
+        Ok(PolicyUpdateOutcome::Conflict(None)) => Ok(see_other(view::POLICIES_PATH)),
+        Err(failure @ Failure::Refused { .. }) => {
+            show_refusal(call, load_draft(call, name).await?, failure).await
         }
         Err(other) => Err(other),
     }
@@ -217,6 +215,10 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     }
     match call.run_as_action("system/setPolicy", update).await {
         Ok(PolicyUpdateOutcome::Done) => Ok(Flash::new(action, "").redirect_to(call, &url(&name))),
+        // A form that is sent twice finds its own change.
+        Ok(PolicyUpdateOutcome::Conflict(Some(current))) if current.fields == dry_run.policy.fields => {
+            Ok(Flash::new(action, "").redirect_to(call, &url(&name)))
+        }
         Ok(PolicyUpdateOutcome::Conflict(current)) => {
             show_conflict(call, draft, current, &dry_run.policy).await
         }

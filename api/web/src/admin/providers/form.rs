@@ -151,7 +151,8 @@ impl Provider<'_> {
             let fields = fields_of(self.kind).filter(move |field| field.is_advanced == is_advanced);
             fields.map(|setting| setting_field(language, &setting, form.values.get(setting.key)))
         };
-        let name = Field::new("name", "Name", Control::Text).help(say(msg::provider_letters_digits_and));
+        let name = Field::new("name", language.say(msg::common_name), Control::Text)
+            .help(say(msg::provider_letters_digits_and));
         let control = if has_timeout_setting(self.kind) { Control::Hidden } else { Control::Text };
         let timeout = Field::new("timeout", say(msg::provider_timeout_seconds), control)
             .value(self.timeout)

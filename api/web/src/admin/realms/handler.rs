@@ -20,6 +20,7 @@ use crate::admin::flash::Flash;
 use crate::admin::resolvers::fields;
 use crate::admin::resolvers::handler::{extract_refusal, other_resolvers, set_realm};
 use crate::admin::resolvers::view::{ResolverType, realm_url};
+use crate::components::form::problem_text;
 use crate::components::impact::is_unreviewed;
 use crate::layout::Section;
 
@@ -34,7 +35,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         None => None,
         Some(action) => match run_action(&call, action, realm, &overview).await {
             Ok(reply) => return Ok(reply),
-            Err(failure) => Some(extract_refusal(failure)?.to_string()),
+            Err(failure) => Some(problem_text(call.page_request.language, &extract_refusal(failure)?)),
         },
     };
     let removal = match call.params.text("ask") {
@@ -58,6 +59,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         deletion_impact,
         pending,
         problem: problem.as_deref(),
+        refused_alias: call.params.text("alias").filter(|_| problem.is_some()).unwrap_or_default(),
         may_change: ctx.has_right("system/write"),
         may_list_users: ctx.has_right("admin/userlist"),
         csrf: &ctx.csrf,

@@ -41,6 +41,7 @@ pub(crate) struct RealmPage<'a> {
     pub(crate) deletion_impact: Option<Impact>,
     pub(crate) pending: Option<PendingChange<'a>>,
     pub(crate) problem: Option<&'a str>,
+    pub(crate) refused_alias: &'a str,
     pub(crate) may_change: bool,
     pub(crate) may_list_users: bool,
     pub(crate) csrf: &'a str,
@@ -64,7 +65,7 @@ impl RealmPage<'_> {
                 }
                 p.soft { (self.description(language)) }
                 @if let Some(problem) = self.problem {
-                    (Note { tone: Tone::Error, title: language.say(msg::common_action_failed_label), text: problem, buttons: None }.inline())
+                    div role="alert" { (Note { tone: Tone::Error, title: language.say(msg::common_action_failed_label), text: problem, buttons: None }.inline()) }
                 }
                 @if let Some(change) = &self.pending { (self.confirmation(language, change)) }
                 @if let Some(tokens) = self.delete_confirmation { (self.render_dialog(language, tokens)) } @else {
@@ -166,7 +167,7 @@ impl RealmPage<'_> {
                 @if self.may_change {
                     (self.form("addition", &html! {
                         label.soft for="alias" { (language.say(msg::realm_new_alias)) }
-                        input.input type="text" name="alias" id="alias" required autocapitalize="none" spellcheck="false";
+                        input.input type="text" name="alias" id="alias" value=(self.refused_alias) required autocapitalize="none" spellcheck="false";
                         button.button name="action" value="add-alias" { (language.say(msg::realm_add_alias)) }
                     }))
                 }

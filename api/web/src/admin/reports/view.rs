@@ -145,7 +145,7 @@ impl Reports<'_> {
                     table.table.numbers {
                         thead {
                             tr {
-                                th { "Realm" }
+                                th { (language.say(msg::common_realm)) }
                                 th.end { (language.say(msg::common_tokens)) }
                                 th.end { (language.say(msg::common_enabled)) }
                                 th.end { (language.say(msg::common_disabled)) }
@@ -218,7 +218,7 @@ impl TrendSection {
                 table.table.numbers {
                     thead {
                         tr {
-                            th { "Realm" }
+                            th { (language.say(msg::common_realm)) }
                             th.end { (language.say(msg::report_end_period)) }
                             th.end { (language.say(msg::report_peak)) }
                             th { (language.say(msg::report_reached)) }

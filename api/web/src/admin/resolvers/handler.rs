@@ -14,6 +14,7 @@ use super::fields;
 use super::view::{NewRealm, ResolverRow, ResolverType, ResolversPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::components::form::problem_text;
 use crate::layout::Section;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
@@ -21,7 +22,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         return match create_realm(&call).await {
             Ok(reply) => Ok(reply),
             Err(failure) => {
-                let problem = extract_refusal(failure)?.to_string();
+                let problem = problem_text(call.page_request.language, &extract_refusal(failure)?);
                 let submitted = NewRealm {
                     name: call.params.get_owned("realm").unwrap_or_default(),
                     resolvers: call.params.list("stores"),

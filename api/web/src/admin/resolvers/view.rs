@@ -238,7 +238,7 @@ impl ResolversPage<'_> {
         html! {
             section {
                 div.head {
-                    h2 { "Realms" }
+                    h2 { (language.say(msg::common_realms)) }
                     @if self.may_change && !show_realm_form && self.user_resolvers().next().is_some() {
                         (button("bare", "/manage/stores?ask=realm", Some(Icon::Plus), language.say(msg::resolver_new_realm_dialog)))
                     }

@@ -43,7 +43,7 @@ impl Tab {
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
             Self::Settings => language.say(msg::common_settings),
-            Self::Branding => "Branding",
+            Self::Branding => language.say(msg::settings_branding),
             Self::History => language.say(msg::settings_history),
             Self::Administrators => language.say(msg::common_administrators),
             Self::Keys => language.say(msg::settings_api_keys),

@@ -12,7 +12,8 @@ pub(super) fn table(language: Language, stored: Option<&SinkStatus>) -> Vec<Grou
     let (say, sink) = (|text| language.say(text), stored.map(|stored| &*stored.sink));
     let name = match stored {
         Some(stored) => Field::hidden("name", stored.name.as_str()),
-        None => Field::new("name", "Name", Text).help(say(msg::sink_name_without_spaces_such)),
+        None => Field::new("name", language.say(msg::common_name), Text)
+            .help(say(msg::sink_name_without_spaces_such)),
     };
     let formats = vec![("json", "JSON"), ("cef", "CEF (Syslog)"), ("splunk", "Splunk HTTP Event Collector")];
     let realms =
@@ -23,11 +24,13 @@ pub(super) fn table(language: Language, stored: Option<&SinkStatus>) -> Vec<Grou
             .values(sink.map(|sink| &*sink.url))
             .main()
             .help("Syslog: tls://siem.example.com:6514, tcp://… Webhook: https://…"),
-        Field::new("format", "Format", Choice(formats)).values(sink.map(|sink| sink.format.name())).main(),
+        Field::new("format", language.say(msg::import_format), Choice(formats))
+            .values(sink.map(|sink| sink.format.name()))
+            .main(),
         Field::new("types", say(msg::sink_event_types), Text)
             .values(sink.map(|sink| sink.filter.types.join(", ")))
             .help(say(msg::sink_leave_empty_for_all)),
-        Field::new("realms", "Realms", Text)
+        Field::new("realms", language.say(msg::common_realms), Text)
             .values(sink.map(realms))
             .help(say(msg::sink_leave_empty_for_all_events)),
     ];
@@ -60,7 +63,7 @@ fn syslog(language: Language, sink: Option<&SinkV1>) -> Group<'static> {
     ];
     let strict = say(msg::sink_strict_confirmation_behind_proxy);
     let fields = [
-        Field::new("framing", "Framing", Choice(framings))
+        Field::new("framing", language.say(msg::sink_framing), Choice(framings))
             .value(sink.map_or("auto", |sink| sink.syslog.framing.name())),
         Field::new("strict_confirmation", strict, Checkbox)
             .on(sink.is_some_and(|sink| sink.syslog.is_strict)),
@@ -91,9 +94,11 @@ fn secret(language: Language, sink: Option<&SinkV1>, kind: SinkSecret) -> Vec<Fi
             say(msg::sink_optional_such_as_bearer),
             say(msg::sink_clear_stored_header),
         ),
-        SinkSecret::Proxy => {
-            ("Proxy", say(msg::sink_optional_such_as_http), say(msg::sink_clear_stored_proxy))
-        }
+        SinkSecret::Proxy => (
+            language.say(msg::field_proxy),
+            say(msg::sink_optional_such_as_http),
+            say(msg::sink_clear_stored_proxy),
+        ),
         SinkSecret::ClientCertificate => (
             say(msg::common_client_certificate_and_key),
             say(msg::sink_optional_in_pem_format),

@@ -58,8 +58,13 @@ pub(crate) fn file_error(language: Language, error: &ImportError) -> String {
 /// Renders the options that settle what a CSV file leaves open.
 pub(crate) fn table_fields(language: Language, columns: &str, delimiter: &str) -> Html {
     let help = language.say(msg::import_for_example_ignore_batch);
-    let delimiters =
-        [("", language.say(msg::import_detect)), (",", ","), (";", ";"), ("\t", "Tab"), ("|", "|")];
+    let delimiters = [
+        ("", language.say(msg::import_detect)),
+        (",", ","),
+        (";", ";"),
+        ("\t", language.say(msg::import_tab)),
+        ("|", "|"),
+    ];
     html! {
         (field("columns", language.say(msg::import_columns), help, None, &text("columns", "text", columns)))
         (field("delimiter", language.say(msg::import_delimiter), "", None, &dropdown("delimiter", &delimiters, delimiter)))

@@ -153,7 +153,7 @@ impl Import<'_> {
         html! {
             div.pair {
                 (field("type", language.say(msg::import_format), "", None, &dropdown("type", &formats, format)))
-                (field("realm", "Realm", "", None, &dropdown("realm", &realms, realm)))
+                (field("realm", language.say(msg::common_realm), "", None, &dropdown("realm", &realms, realm)))
                 (field("enable", language.say(msg::import_initial_status), "", None, &dropdown("enable", &states, if sent("enable") == "false" { "false" } else { "true" })))
                 @if format == "google-authenticator" {
                     (field("user", language.say(msg::import_owners_username), "", None, &text("user", "text", sent("user"))))
@@ -273,7 +273,7 @@ fn samples(language: Language, samples: &[PreviewRow]) -> Html {
                             th { (language.say(msg::common_serial)) }
                             th { (language.say(msg::common_token)) }
                             th { (language.say(msg::common_codes)) }
-                            @if has_users { th { (language.say(msg::common_user)) } th { "PIN" } }
+                            @if has_users { th { (language.say(msg::common_user)) } th { (language.say(msg::common_pin)) } }
                             th.end { (language.say(msg::import_line)) }
                         }
                     }

@@ -7,7 +7,7 @@ use tessera_texts::{Language, msg, say};
 use super::row::{Owner, Settings};
 use super::view::TokenPermissions;
 use crate::components::audit_event::{self, RecentEvents};
-use crate::components::form::{alert, checkbox, dialog_buttons, dropdown, text, url_encode};
+use crate::components::form::{alert, dialog_buttons, dropdown, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::token::{TokenTypeLabel, last_token_notice, state_label, token_url, undo_notice};
 use crate::components::{Form, Icon, Timestamp, Tone, button, field, hidden_input};
@@ -56,6 +56,7 @@ pub(crate) struct TokenDetail<'a> {
     pub(crate) events: &'a RecentEvents,
     pub(crate) settings: &'a Settings,
     pub(crate) dialog: Dialog,
+    pub(crate) edit_fields: &'a Html,
     pub(crate) problem: Option<&'a str>,
     pub(crate) realms: &'a [String],
     pub(crate) permissions: TokenPermissions,
@@ -298,7 +299,7 @@ impl TokenDetail<'_> {
                 language.say(msg::common_new_pin),
                 language.say(msg::token_pin_entered_before_code),
                 &html! {
-                    (field("pin", "PIN", "", None, &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password" autofocus; }))
+                    (field("pin", language.say(msg::common_pin), "", None, &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password" autofocus; }))
                     p { (self.dialog_link("bare", "no-pin", language.say(msg::token_remove_pin))) }
                 },
                 ("main", "pin", language.say(msg::common_save)),
@@ -312,7 +313,7 @@ impl TokenDetail<'_> {
             Dialog::Edit => dialog_form(
                 language.say(msg::common_settings),
                 "",
-                &self.fields(language),
+                self.edit_fields,
                 ("main", "edit", language.say(msg::common_save)),
             ),
             Dialog::Found => dialog_form(
@@ -326,7 +327,7 @@ impl TokenDetail<'_> {
                 language.say(msg::token_enter_tokens_current_code),
                 &field(
                     "code",
-                    "Code",
+                    language.say(msg::common_code),
                     "",
                     None,
                     &html! { input.input name="code" id="code" inputmode="numeric" autocomplete="off" autofocus; },
@@ -372,43 +373,7 @@ impl TokenDetail<'_> {
                 p { (say!(language, token_name_will_no_longer, name)) }
             }
             (field("user", language.say(msg::common_username), "", None, &html! { input.input name="user" id="user" value=(login) autocomplete="off" autocapitalize="none" autofocus; }))
-            (field("realm", "Realm", "", None, &dropdown("realm", &realms, realm)))
-        }
-    }
-
-    fn fields(&self, language: Language) -> Html {
-        let settings = self.settings;
-        let number = |name: &str, label: &str, help: &str, value: &str| {
-            field(name, label, help, None, &text(name, "number", value))
-        };
-        let datetime = |name: &str, label: &str, value: &str| {
-            field(name, label, "", None, &text(name, "datetime-local", value))
-        };
-        let chosen: Vec<&str> = settings.realms.split(',').map(str::trim).collect();
-        html! {
-            (field("description", language.say(msg::common_description), "", None, &text("description", "text", &settings.description)))
-            fieldset {
-                legend.label { "Realms" }
-                @for realm in self.realms { (checkbox("realms[]", realm, chosen.contains(&realm.as_str()), realm)) }
-            }
-            // `admin/set` can change a phone number, but not an email address.
-            @if let Some((name, target)) = settings.target.as_ref().filter(|(name, _)| name == "phone") {
-                (field(name, language.say(msg::token_send_codes), "", None, &text(name, "text", target)))
-            }
-            div.pair {
-                (datetime("starts", language.say(msg::token_valid_from_utc), &settings.valid_from))
-                (datetime("ends", language.say(msg::token_valid_until_utc), &settings.valid_until))
-            }
-            details {
-                summary { (language.say(msg::token_limits_and_windows)) }
-                (number("maxfailcount", language.say(msg::common_maximum_failed_attempts), "", &settings.max_fail_count.to_string()))
-                (number("otplen", language.say(msg::common_code_length), "", &settings.digits.to_string()))
-                (number("counterwindow", language.say(msg::common_look_ahead_window), "", &settings.window.to_string()))
-                (number("syncwindow", language.say(msg::common_resync_window), "", &settings.sync_window.to_string()))
-                (number("countauthmax", language.say(msg::token_maximum_logins), language.say(msg::token_leave_empty_for_no), &settings.max_logins))
-                (number("countauthsuccessmax", language.say(msg::token_maximum_successful_logins), language.say(msg::token_leave_empty_for_no), &settings.max_successes))
-                @if let Some(step) = &settings.step { (number("timestep", language.say(msg::common_time_step_seconds), "", step)) }
-            }
+            (field("realm", language.say(msg::common_realm), "", None, &dropdown("realm", &realms, realm)))
         }
     }
 }

@@ -21,11 +21,12 @@ use super::detail::{Dialog, TokenDetail};
 use super::row::{self, user_url};
 use super::search::Search;
 use super::view::{TokenPermissions, TokensPage, list_query};
-use super::{actions, bulk, lost};
+use super::{actions, bulk, edit, lost};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::form::form_problem;
+use crate::admin::forms::Editor;
+use crate::components::form::{problem_text, refusal_of, url_encode};
 use crate::components::item_url::item_name;
 use crate::components::pager::{Pager, page_number};
 use crate::components::token::{TokenTypeLabel, token_url};
@@ -60,8 +61,7 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     match run_action(&mut call, &serial, &action, &back).await {
         Ok(reply) => Ok(reply),
         Err(failure) => {
-            render_page(&call, &serial, &back, Some((Dialog::parse(&action), form_problem(&call, failure)?)))
-                .await
+            render_page(&call, &serial, &back, Some((Dialog::parse(&action), refusal_of(failure)?))).await
         }
     }
 }
@@ -86,10 +86,7 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
             return Ok(see_other(&format!("{detail_url}?ask=found")));
         }
         "found" => actions::apply(call, "enable", serial).await?,
-        "edit" => {
-            let stored = token(call, serial).await?;
-            actions::edit(call, serial, &row::settings(&stored)).await?;
-        }
+        "edit" => edit::save(call, serial, &row::settings(&token(call, serial).await?)).await?,
         _ => actions::apply(call, action, serial).await?,
     }
     let page = if action == "remove" && back.is_empty() { "/manage/tokens" } else { page };
@@ -110,7 +107,7 @@ async fn render_page(
     call: &Call,
     serial: &str,
     back: &str,
-    problem: Option<(Dialog, String)>,
+    problem: Option<(Dialog, Refusal)>,
 ) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let (token, found) = tokio::try_join!(
@@ -120,8 +117,13 @@ async fn render_page(
     let visible = call.run_as_action("admin/show", VisibleTokenRows(token.serial.clone())).await?;
     let events = recent_events::newest_events(call, &ctx, visible, None).await;
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
+    let (mut editor, settings) = (Editor::open(call), row::settings(&token));
     let (dialog, problem) = match problem {
-        Some((dialog, text)) => (dialog, Some(text)),
+        Some((Dialog::Edit, refusal)) => {
+            editor.refusal = Some(refusal);
+            (Dialog::Edit, None)
+        }
+        Some((dialog, refusal)) => (dialog, Some(problem_text(ctx.language, &refusal))),
         None => (call.params.text("ask").map(Dialog::parse).unwrap_or_default(), None),
     };
     let pane = TokenDetail {
@@ -134,7 +136,14 @@ async fn render_page(
         fail_count: token.fail_count,
         created: ctx.timestamp(call, token.created_at),
         events: &events,
-        settings: &row::settings(&token),
+        settings: &settings,
+        edit_fields: &edit::render(
+            call,
+            &editor,
+            &settings,
+            &realms,
+            &format!("{}?ask=edit&back={}", token_url(serial), url_encode(back)),
+        ),
         dialog,
         problem: problem.as_deref(),
         realms: &realms,

@@ -9,7 +9,7 @@ use tessera_api_http::reply::Reply;
 use tessera_api_ops::undo::{self, LIST_ACTION, RESTORE_ACTION};
 use tessera_core::decide::undo::filter::UndoFilter;
 use tessera_core::decide::undo::list::ListOperations;
-use tessera_core::decide::undo::purge::Purge;
+use tessera_core::decide::undo::purge::PurgeDeleted;
 use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
@@ -96,7 +96,7 @@ async fn restore_all(call: Call, filter: UndoFilter) -> Result<Report, Failure> 
 pub(crate) async fn purge(call: Call) -> Result<Reply, Failure> {
     let serial = call.params.required("serial")?;
     if call.params.has("action") {
-        call.run_as_action("admin/purge", Purge { serial: Some(serial.to_owned()) }).await?;
+        call.run_as_action("admin/purge", PurgeDeleted(serial.into())).await?;
         return Ok(Flash::new("purge", serial).redirect_to(&call, "/manage/undo"));
     }
     let ctx = AdminContext::open(&call, Section::Tokens).await?;

@@ -123,7 +123,7 @@ impl ListPage<'_> {
                 form.card.stack method="get" action="/manage/undo" {
                     p.soft { (language.say(msg::undo_undo_many_separate_changes)) }
                     div.undo-filter {
-                        (input("administrator", "Administrator", "text", filter.administrator.as_deref().unwrap_or_default()))
+                        (input("administrator", language.say(msg::common_administrator), "text", filter.administrator.as_deref().unwrap_or_default()))
                         (field("change", language.say(msg::undo_change), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
                         (input("from", language.say(msg::undo_from_utc), "datetime-local", &time(filter.since)))
                         (input("to", language.say(msg::undo_before_utc), "datetime-local", &time(filter.before)))

@@ -120,7 +120,7 @@ impl UsersPage<'_> {
                     kbd aria-hidden="true" { "/" }
                 }
                 @if self.realms.len() > 1 {
-                    select.input name="realm" aria-label="Realm" {
+                    select.input name="realm" aria-label=(language.say(msg::common_realm)) {
                         option value="" { (language.say(msg::common_all_realms)) }
                         @for name in self.realms { option selected[name == realm] { (name) } }
                     }
@@ -168,7 +168,7 @@ impl UsersPage<'_> {
 
     fn status_chips(&self, language: Language) -> Html {
         html! {
-            nav.chips aria-label="Status" {
+            nav.chips aria-label=(language.say(msg::common_status)) {
                 @for status in [None].into_iter().chain(UserStatus::ALL.map(Some)) {
                     @let (count, is_current) = (self.found.counts.get(status), status == self.status);
                     @if is_current || count > 0 || !matches!(status, Some(UserStatus::Disabled | UserStatus::Blocked)) {
@@ -187,9 +187,9 @@ impl UsersPage<'_> {
             table.table {
                 thead {
                     tr {
-                        th { "Name" }
+                        th { (language.say(msg::common_name)) }
                         th { (language.say(msg::common_username)) }
-                        th { "Status" }
+                        th { (language.say(msg::common_status)) }
                         th { (language.say(msg::user_methods)) }
                         th { (language.say(msg::common_email)) }
                         @if self.records_last_login { th.end { (language.say(msg::common_last_login)) } }

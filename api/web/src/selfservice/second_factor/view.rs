@@ -104,7 +104,7 @@ impl FactorForm {
             @match &self.input {
                 FactorInput::Code(digits) => (self.code(viewer, *digits, class)),
                 FactorInput::Text => {
-                    (field("otp", if self.name.is_empty() { "Code" } else { &self.name }, "", None,
+                    (field("otp", if self.name.is_empty() { viewer.say(msg::common_code) } else { &self.name }, "", None,
                         &html! { input.input #otp type="password" name="otp" autocomplete="off" required autofocus; }))
                     (wide_button(viewer.say(msg::portal_confirm)))
                 }
@@ -153,7 +153,7 @@ impl FactorForm {
         let has_focus = !self.completes_enrollment;
         html! {
             div {
-                label.label for="otp" { "Code" @if !name.is_empty() && !self.completes_enrollment { span.soft { " · " (name) } } }
+                label.label for="otp" { (viewer.say(msg::common_code)) @if !name.is_empty() && !self.completes_enrollment { span.soft { " · " (name) } } }
                 div.try {
                     input.input.digits #otp name="otp" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits)
                         aria-describedby="otp-help" required autofocus[has_focus];

@@ -54,8 +54,8 @@ impl TestLoginPage<'_> {
                     (secret("pass", viewer.say(msg::common_response)))
                 } @else {
                     (field("user", viewer.say(msg::common_username), "", None, &text("user", "text", self.user)))
-                    (secret("pass", if self.has_separate_pin_field || self.accepts_challenge_data { "PIN" } else { viewer.say(msg::portal_pin_and_code) }))
-                    @if self.has_separate_pin_field { (secret("otp", "Code")) }
+                    (secret("pass", if self.has_separate_pin_field || self.accepts_challenge_data { viewer.say(msg::common_pin) } else { viewer.say(msg::portal_pin_and_code) }))
+                    @if self.has_separate_pin_field { (secret("otp", viewer.say(msg::common_code))) }
                     @if self.accepts_challenge_data { (field("data", viewer.say(msg::portal_challenge_data), "", None, &text("data", "text", ""))) }
                 }
                 button.button.main.wide { (viewer.say(msg::portal_check)) }

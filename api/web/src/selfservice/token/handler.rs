@@ -62,7 +62,10 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
             "setdescription",
             Change::Description(call.params.text("description").map(|text| text.trim().to_owned())),
         )),
-        "pin" => Some(("setmpin", Change::DevicePin(call.params.take_secret("pin")))),
+        "pin" => Some((
+            "setmpin",
+            Change::DevicePin(call.params.take_secret("pin").filter(|pin| !pin.expose().is_empty())),
+        )),
         "reset" => Some(("reset", Change::Reset)),
         "enable" => Some(("enable", Change::Enable)),
         "disable" => Some(("disable", Change::Disable)),

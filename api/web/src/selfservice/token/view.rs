@@ -123,7 +123,7 @@ impl TokenPage<'_> {
                 p { (state_badge(viewer.language, method.state)) }
                 @if is_allowed("rename") {
                     (viewer.form(&address, "rename", "card form-card", &html! {
-                        (field("description", "Name", viewer.say(msg::portal_for_example_work_phone), None,
+                        (field("description", viewer.say(msg::common_name), viewer.say(msg::portal_for_example_work_phone), None,
                             &html! { input.input #description name="description" value=(method.description) maxlength="80" aria-describedby="description-help"; }))
                         div.buttons { button.button.main { (viewer.say(msg::common_save)) } }
                     }))

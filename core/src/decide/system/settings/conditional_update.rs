@@ -85,6 +85,10 @@ impl Request for ChangeSettings {
             let current = form_value(&configuration.settings, key);
             // Compare by line, because browsers rewrite line endings.
             if !current.lines().eq(before.lines()) {
+                // A form that is sent twice finds its own change.
+                if current.lines().eq(value.as_deref().unwrap_or_default().lines()) {
+                    continue;
+                }
                 let problem = match current.as_str() {
                     "" => text!(error_another_administrator_removed_setting),
                     _ => text!(error_another_administrator_changed_current, current),

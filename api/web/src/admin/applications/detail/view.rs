@@ -154,7 +154,7 @@ impl DetailPage<'_> {
         html! {
             table.table {
                 thead {
-                    tr { th { (language.say(msg::common_time)) } th { (language.say(msg::common_user)) } th { (language.say(msg::app_result)) } th.end { "Client" } }
+                    tr { th { (language.say(msg::common_time)) } th { (language.say(msg::common_user)) } th { (language.say(msg::app_result)) } th.end { (language.say(msg::audit_client)) } }
                 }
                 tbody {
                     @for login in rows {

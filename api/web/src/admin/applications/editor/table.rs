@@ -73,7 +73,7 @@ impl<'a> Table<'a> {
         let say = |text| self.language.say(text);
         let name = match self.stored {
             Some(entry) => Field::hidden("name", entry.application.name.as_str()),
-            None => Field::new("name", "Name", Text)
+            None => Field::new("name", say(msg::common_name), Text)
                 .values(self.adopted_client)
                 .help(say(msg::app_without_spaces_such_as)),
         };
@@ -123,7 +123,7 @@ impl<'a> Table<'a> {
         let after = self.picker.suggestions(self.language, "known-groups", false);
         let realms = Choice(self.realms().map(|realm| (realm, realm)).collect());
         let fields = [
-            Field::new("realm", "Realm", realms).values(realm).main(),
+            Field::new("realm", say(msg::common_realm), realms).values(realm).main(),
             Field { suggestions: "known-groups", after, ..groups },
         ];
         Group::new(fields).class("question own-rules")

@@ -120,7 +120,7 @@ impl ListPage<'_> {
                 p.soft { (say(msg::app_no_such_logins_in)) }
             } @else {
                 table.table {
-                    thead { tr { th { (say(msg::app_last_seen)) } th { "Client" } th.end { (say(msg::app_requests_in_7_days)) } } }
+                    thead { tr { th { (say(msg::app_last_seen)) } th { (language.say(msg::audit_client)) } th.end { (say(msg::app_requests_in_7_days)) } } }
                     tbody {
                         @for caller in &found.callers {
                             tr {

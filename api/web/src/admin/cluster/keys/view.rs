@@ -141,7 +141,7 @@ impl ClusterKeysPage<'_> {
                         th { (language.say(msg::cluster_present_on)) }
                         th { (language.say(msg::cluster_check_value)) }
                         th.end { (language.say(msg::cluster_secrets)) }
-                        th.end { "PINs" }
+                        th.end { (language.say(msg::cluster_pins)) }
                     }
                 }
                 tbody { @for key in known_keys(self.status) { (self.row(language, key)) } }

@@ -61,8 +61,10 @@ impl Node<'_> {
         match self.condition {
             MembershipState::Leaving(_) => language.say(msg::cluster_leaving),
             MembershipState::Joining => language.say(msg::cluster_joining),
-            MembershipState::Settled if self.status.role == Some(Role::Leader) => "Leader",
-            MembershipState::Settled => "Follower",
+            MembershipState::Settled if self.status.role == Some(Role::Leader) => {
+                language.say(msg::cluster_leader)
+            }
+            MembershipState::Settled => language.say(msg::cluster_follower),
         }
     }
 

@@ -17,6 +17,7 @@ use tessera_texts::{msg, text};
 use super::view::{Change, Import, Preview};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::admin::forms::{Editor, revision_input};
 use crate::admin::policies::handler::{PolicySearch, page_with_flash};
 use crate::admin::policies::{self, convert};
 use crate::components::form::form_problem;
@@ -25,6 +26,7 @@ use crate::layout::Section;
 pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
     ctx.require_permission(policies::handler::WRITE)?;
+    let revision = revision_input(&call);
     let found = PolicySearch::run(&call, &ctx).await?;
     let action = call.params.text("action");
     let outcome = match action {
@@ -45,7 +47,12 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
         Ok(preview) => (preview, None),
         Err(failure) => (None, Some(form_problem(&call, failure)?)),
     };
-    let content = Import { preview: preview.as_ref(), problem: problem.as_deref(), csrf: &ctx.csrf };
+    let content = Import {
+        preview: preview.as_ref(),
+        problem: problem.as_deref(),
+        revision: &revision,
+        csrf: &ctx.csrf,
+    };
     let content = found
         .index(policies::view::POLICIES_PATH, "")
         .render_sidebar(ctx.language, &content.render(ctx.language));
@@ -99,10 +106,11 @@ async fn preview(
 async fn write(call: &Call, text: String) -> Result<usize, Failure> {
     let request = ImportPolicy { file: Some(text), dry_run: true, is_strict: true };
     let preview = call.run_as_action("system/importPolicy", request.clone()).await?;
-    if preview.writers.is_some_and(|writers| writers.is_empty()) {
+    if preview.writers.as_ref().is_some_and(|writers| writers.is_empty()) {
         return Err(Refusal::Conflict(text!(policy_no_administrator_would_able_change)).into());
     }
-    let imported =
-        call.run_as_action("system/importPolicy", ImportPolicy { dry_run: false, ..request }).await?;
-    Ok(imported.created.len() + imported.changed.len())
+    // The preview may have called a policy new or unchanged that someone has written since.
+    let submission = Editor::open(call).policy_submission(ImportPolicy { dry_run: false, ..request });
+    let imported = call.run_as_action("system/importPolicy", submission).await?.reply;
+    Ok(imported.map_or(preview.unchanged.len(), |imported| imported.created.len() + imported.changed.len()))
 }

@@ -36,6 +36,7 @@ pub(crate) struct Preview {
 pub(crate) struct Import<'a> {
     pub(crate) preview: Option<&'a Preview>,
     pub(crate) problem: Option<&'a str>,
+    pub(crate) revision: &'a Html,
     pub(crate) csrf: &'a str,
 }
 
@@ -66,13 +67,13 @@ impl Import<'_> {
         let count = created.len() + changed.len();
         let form = Form { action: IMPORT_PATH, csrf: self.csrf };
         let send = html! {
-            (hidden_input("text", file))
+            (hidden_input("text", file)) (self.revision)
             button.button.main name="action" value="import" {
                 (say!(language, policy_import_count_policies, count))
             }
         };
         html! {
-            p { (say!(language, policy_count_new_len_changed, count = created.len(), len = changed.len(), unchanged)) }
+            p { (say!(language, policy_count_new_changed, count = created.len(), changed = changed.len(), unchanged)) }
             (list(language, language.say(msg::policy_new), created))
             (list(language, language.say(msg::policy_changed), changed))
             @if let Some(found) = impact { (impact::render(language, found)) }

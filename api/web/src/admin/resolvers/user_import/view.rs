@@ -67,6 +67,7 @@ impl Import<'_> {
     /// Renders the preview and the buttons. The script replaces only this part, which preserves the selected file.
     fn footer(&self, language: Language) -> Html {
         let is_valid = matches!(self.preview, Some(ImportPreview::Valid { .. }));
+        let has_name_problem = !self.is_stored && self.name_and_realm.problem.is_some();
         html! {
             div.end #end tabindex="-1" {
                 @match self.preview {
@@ -78,15 +79,16 @@ impl Import<'_> {
                         }
                         @if !first.is_empty() { (table(language, first)) }
                         @if !self.is_stored { (self.name_and_realm.fields(language)) }
-                        @if self.must_reselect_file {
-                            p.problem { (language.say(msg::resolver_select_file_again_import)) }
-                        }
                     }
+                    Some(ImportPreview::Invalid(_)) if has_name_problem => (self.name_and_realm.fields(language)),
                     Some(ImportPreview::Invalid(message)) => { (render_failure(language, &ResolverFailure::other(message))) }
                     None => {}
                 }
+                @if self.must_reselect_file && (is_valid || has_name_problem) {
+                    p.problem { (language.say(msg::resolver_select_file_again_import)) }
+                }
                 div.buttons {
-                    @if is_valid { button.button.main name="action" value="import" { (language.say(msg::common_import)) } }
+                    @if is_valid || has_name_problem { button.button.main name="action" value="import" { (language.say(msg::common_import)) } }
                     button.button.main[!is_valid] name="action" value="look" data-end="end" {
                         (if self.preview.is_some() { language.say(msg::common_refresh_preview) } else { language.say(msg::common_preview) })
                     }

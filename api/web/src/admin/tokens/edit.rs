@@ -1,0 +1,161 @@
+//! The form that edits a token's settings.
+//!
+//! A token has no revision of its own that a login would leave alone, so the form carries the values that it showed.
+//! It saves only the fields that were edited, and none that someone else has changed since.
+
+use std::collections::BTreeMap;
+
+use maud::{Html, html};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_core::decide::rights::token_selection::Selection;
+use tessera_core::decide::system::submission::REVISION;
+use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
+use tessera_core::decide::tokens::set_validity::SetValidity;
+use tessera_core::decide::tokens::token_realm::SetTokenRealms;
+use tessera_core::decision::Refusal;
+use tessera_texts::{Language, msg, text};
+
+use super::row::Settings;
+use crate::admin::forms::{Control, Editor, Field, Group};
+use crate::components::hidden_input;
+use crate::local_time::utc_seconds;
+
+/// Returns the fields, with the main ones first. `realms` are those that the administrator can add.
+fn fields<'a>(language: Language, stored: &'a Settings, realms: &'a [String]) -> [Vec<Field<'a>>; 2] {
+    let field =
+        |name, label, control, value: &str| Field::new(name, language.say(label), control).value(value);
+    let number = |name, label, value: &dyn ToString| field(name, label, Control::Number, &value.to_string());
+    let limit =
+        |name, label, value| number(name, label, value).help(language.say(msg::token_leave_empty_for_no));
+    let own = stored.realms.split(", ").filter(|realm| !realm.is_empty());
+    let choices: BTreeMap<_, _> =
+        realms.iter().map(String::as_str).chain(own.clone()).map(|name| (name, name)).collect();
+    // `admin/set` can change a phone number, but not an email address.
+    let phone = stored.target.as_ref().filter(|(name, _)| name == "phone");
+    let main = [
+        Some(field("description", msg::common_description, Control::Text, &stored.description)),
+        Some(
+            Field::new(
+                "realms",
+                language.say(msg::common_realms),
+                Control::Checkboxes(Vec::from_iter(choices)),
+            )
+            .values(own),
+        ),
+        phone.map(|(_, number)| field("phone", msg::token_send_codes, Control::Text, number)),
+        Some(field("starts", msg::token_valid_from_utc, Control::DateTime, &stored.valid_from)),
+        Some(field("ends", msg::token_valid_until_utc, Control::DateTime, &stored.valid_until)),
+    ];
+    let limits = [
+        number("maxfailcount", msg::common_maximum_failed_attempts, &stored.max_fail_count),
+        number("otplen", msg::common_code_length, &stored.digits),
+        number("counterwindow", msg::common_look_ahead_window, &stored.window),
+        number("syncwindow", msg::common_resync_window, &stored.sync_window),
+        limit("countauthmax", msg::token_maximum_logins, &stored.max_logins),
+        limit("countauthsuccessmax", msg::token_maximum_successful_logins, &stored.max_successes),
+    ];
+    let step = stored.step.as_ref().map(|step| number("timestep", msg::common_time_step_seconds, step));
+    [main.into_iter().flatten().collect(), limits.into_iter().chain(step).collect()]
+}
+
+fn shown_name(field: &Field<'_>) -> String {
+    format!("was:{}", field.name)
+}
+
+/// Renders the refusal, if any, and the fields. `url` opens the form anew.
+pub(super) fn render(call: &Call, editor: &Editor, stored: &Settings, realms: &[String], url: &str) -> Html {
+    let [main, limits] = fields(editor.language, stored, realms);
+    let shown = html! {
+        @for field in main.iter().chain(&limits) {
+            @let sent = call.params.text(&shown_name(field)).filter(|_| call.page_request.is_post);
+            (hidden_input(&shown_name(field), sent.unwrap_or(&field.values.join(","))))
+        }
+    };
+    let table = [
+        Group::new(main),
+        Group::new(limits).collapsible(editor.language.say(msg::token_limits_and_windows), false),
+    ];
+    html! { (editor.not_saved(&table, url)) (shown) (editor.fields(&table)) }
+}
+
+/// Returns the new value of each edited field.
+fn edits<'a>(call: &Call, stored: &'a Settings) -> Result<BTreeMap<&'a str, String>, Refusal> {
+    let mut edits = BTreeMap::new();
+    for field in fields(Language::default(), stored, &[]).into_iter().flatten() {
+        let Some(shown) = call.params.text(&shown_name(&field)) else { continue };
+        let mut typed = call.params.list(field.name);
+        typed.sort_unstable();
+        typed.retain(|value| !value.is_empty());
+        let (typed, current) = (typed.join(",").trim().to_owned(), field.values.join(","));
+        if typed == shown.trim() || typed == current {
+            continue;
+        }
+        if shown != current {
+            return Err(Refusal::Conflict(text!(error_changed_since_form_loaded)).about(REVISION));
+        }
+        if field.control == Control::Number && !field.name.starts_with("countauth") && typed.is_empty() {
+            return Err(Refusal::invalid(field.name, msg::form_must_not_empty));
+        }
+        if field.control == Control::Number && !typed.is_empty() && typed.parse::<u32>().is_err() {
+            return Err(Refusal::invalid(field.name, msg::error_expected_whole_number));
+        }
+        edits.insert(field.name, typed);
+    }
+    Ok(edits)
+}
+
+/// Checks all input before it saves any, because the properties, limits and realms each take a request.
+pub(super) async fn save(call: &Call, serial: &str, stored: &Settings) -> Result<(), Failure> {
+    let mut edits = edits(call, stored)?;
+    reject_unusable_limits(&edits, stored)?;
+    let (realms, limits) = (edits.remove("realms"), take_limits(&mut edits)?);
+    let parsed = edits.iter().map(|(name, value)| TokenProperty::parse(name, value));
+    let changes: Vec<_> = parsed.filter_map(Result::transpose).collect::<Result<_, _>>()?;
+    if !changes.is_empty() {
+        call.run_as_action("admin/set", SetProperties { selection: Selection::serial(serial), changes })
+            .await?;
+    }
+    if !limits.is_empty() {
+        let request = SetValidity { serials: vec![serial.to_owned()], parameters: limits };
+        call.run_as_action("admin/setValidity", request).await?;
+    }
+    if realms.is_some() {
+        call.run_as_action("admin/tokenrealm", SetTokenRealms { serial: Some(serial.to_owned()), realms })
+            .await?;
+    }
+    Ok(())
+}
+
+/// Rejects limits that no login can meet. The API accepts them, as LinOTP's does.
+fn reject_unusable_limits(edits: &BTreeMap<&str, String>, stored: &Settings) -> Result<(), Refusal> {
+    if edits.get("maxfailcount").is_some_and(|text| text.parse() == Ok(0)) {
+        return Err(Refusal::Invalid(text!(token_maximum_0_failed_attempts)));
+    }
+    let [start, end] = [("starts", &stored.valid_from), ("ends", &stored.valid_until)]
+        .map(|(name, stored)| utc_seconds(edits.get(name).unwrap_or(stored)));
+    if start.zip(end).is_some_and(|(start, end)| end <= start) {
+        return Err(Refusal::Invalid(text!(token_validity_must_start_before)));
+    }
+    Ok(())
+}
+
+/// Returns the parameters of `admin/setValidity`. An empty field removes the limit.
+fn take_limits(edits: &mut BTreeMap<&str, String>) -> Result<BTreeMap<String, String>, Refusal> {
+    let counts = ["countauthmax", "countauthsuccessmax"].map(|name| (name, name));
+    let mut limits = BTreeMap::new();
+    for (field, name) in
+        counts.into_iter().chain([("starts", "validityperiodstart"), ("ends", "validityperiodend")])
+    {
+        let limit = match edits.remove(field) {
+            None => continue,
+            Some(input) if input.is_empty() => "unlimited".to_owned(),
+            Some(input) if field == name => input,
+            Some(input) => utc_seconds(&input)
+                .ok_or_else(|| Refusal::invalid(field, text!(token_expected_date_and_time)))?
+                .to_string(),
+        };
+        limits.insert(name.to_owned(), limit);
+    }
+    Ok(limits)
+}
