@@ -150,6 +150,9 @@ pub(crate) struct Delete {
     /// Show the impact on the last week's logins, but change nothing
     #[arg(long)]
     dry_run: bool,
+    /// Has no effect, because this command asks nothing
+    #[arg(long = "yes", short = 'y')]
+    _yes: bool,
 }
 
 #[derive(Args, Debug)]
