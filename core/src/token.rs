@@ -15,6 +15,7 @@
 //! 4. Test its enrollment and logins in `core/tests/it/types/`.
 
 pub mod challenge;
+pub mod device;
 mod dpw;
 mod email;
 pub(crate) mod fido2;

@@ -179,6 +179,7 @@ pub(super) fn parse_seed(input: &SecretText) -> Result<SecretText, Refusal> {
 
 /// Sets the OTP length and hash algorithm, which are common to all OATH token types.
 pub(super) fn set_oath_params(request: &Init, draft: &mut TokenDraft, settings: &Settings, hash_name: &str) {
+    super::device::record(draft.serial.as_str(), &mut draft.token.info, request.seed.generate);
     draft.token.digits = request.otplen.unwrap_or_else(|| settings.default_digits());
     let name = match parse_hash(hash_name) {
         Some(_) => hash_name.trim().to_ascii_lowercase(),
