@@ -13,7 +13,7 @@
 //   meanwhile        another person's change, which the form must not undo; it refuses, or says `whenStale`
 //   again            the refusal of a replayed request, if it cannot repeat its result
 //   issuesAnew       a replayed request counts as a new one, as it does for a login
-//   testedIn         the file that tests a form which needs a device, an application or other nodes
+//   testedIn         the file that tests a form which needs a device, an application or its own session
 
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
@@ -22,7 +22,7 @@ import { after, test } from "node:test";
 
 import { adminForms } from "./forms/admin.js";
 import { portalForms } from "./forms/portal.js";
-import { createContext, openBrowser } from "./harness/browser.js";
+import { agePage, createContext, openBrowser } from "./harness/browser.js";
 import { Cluster } from "./harness/cluster.js";
 import { Fixtures } from "./harness/fixtures.js";
 import { startMailbox } from "./harness/mailbox.js";
@@ -35,9 +35,11 @@ const HELPERS = ["admin/forms.rs", "components/form.rs"];
 
 const cluster = await Cluster.start();
 const fixtures = new Fixtures(cluster);
-const FORMS = { ...adminForms(cluster, fixtures), ...portalForms(cluster, fixtures) };
+const FORMS = { ...portalForms(cluster, fixtures), ...adminForms(cluster, fixtures) };
 await fixtures.createRealm(2 * Object.keys(FORMS).length);
 await fixtures.setPolicy("portal", "selfservice", `${RIGHTS}, enrollHMAC, setMOTPPIN`);
+await fixtures.setPolicy("push", "enrollment", "push_app=privacyidea");
+await fixtures.setPolicy("pairing", "authentication", `pushtoken_pairing_callback_url=${cluster.nodes[0].http}/ttype/push`);
 const mail = await startMailbox(cluster);
 await cluster.call("/system/setConfig", {
   "selfservice.url": cluster.nodes[0].http, "protection.gateways": "10.0.0.0/8", "protection.spraying_users": 2,
@@ -45,13 +47,6 @@ await cluster.call("/system/setConfig", {
 const browser = await openBrowser(cluster);
 const adminPage = await (await createContext(browser, { cookies: cluster.cookies })).newPage();
 const user = new User(await (await createContext(browser)).newPage(), cluster.nodes[0].http);
-for (const page of [adminPage, user.page]) {
-  await page.addInitScript(() => {
-    const now = Date.now;
-    window.skew = 0;
-    Date.now = () => now() + window.skew;
-  });
-}
 after(async () => {
   await browser.close();
   await cluster.stop();
@@ -160,11 +155,9 @@ async function keepsItsInputWithoutANode(run, values) {
   const { page } = run;
   await run.type(values);
   await page.route("**", (route) => route.abort("connectionrefused"));
-  // The page asks for its node at most every two seconds.
-  await page.evaluate(() => void (window.skew += 3000));
-  await run.button().press("Shift");
-  await page.locator("#failure").waitFor();
-  await Promise.all([page.waitForEvent("requestfailed"), run.button().click()]);
+  await agePage(page);
+  await run.button().click();
+  await page.locator("#failure, #progress p:first-of-type:not(:empty)").waitFor();
   await page.unroute("**");
   for (const [name, value] of Object.entries(values)) if (!value.buffer) assert.equal(await run.control(name).inputValue(), value);
 }

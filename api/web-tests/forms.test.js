@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
-import { createContext, openBrowser, openPage } from "./harness/browser.js";
-import { Cluster, waitUntil } from "./harness/cluster.js";
+import { agePage, createContext, openBrowser, openPage } from "./harness/browser.js";
+import { Cluster } from "./harness/cluster.js";
 import { Fixtures, REALM } from "./harness/fixtures.js";
 import { startMailServer } from "./harness/mailbox.js";
 
@@ -244,6 +244,15 @@ test("Add a key adds one key, however often it is sent", async () => {
   assert.equal((await FORMS["API application"].read()).keys.length, 1);
 });
 
+test("a double click sends a form once", async () => {
+  await open("applications/wiki");
+  const sent = [];
+  await page.route("**/applications/wiki*", (route) => route.fulfill({ status: 204 }).then(() => sent.push(route.request().method())));
+  for (const label of ["Add a key", "Add a key"]) await page.getByRole("button", { name: label }).click();
+  await page.unrouteAll({ behavior: "wait" });
+  assert.deepEqual(sent, ["POST"]);
+});
+
 test("Test shows why it did not run, and Enter in its field does not save", async () => {
   const form = FORMS["mail server"];
   await form.write({ ...form.fields, SMTP_USER: "otp", SMTP_PASSWORD: "geheim" });
@@ -311,9 +320,9 @@ test("while its node is stopped, a form says so, keeps its input and saves nothi
   }
   await cluster.kill(cluster.nodes[0]);
   for (const tab of tabs) {
-    // The page asks for its node when it is used, but at most every two seconds.
-    await waitUntil("the page has noticed", async () => [await saveButton(tab).press("Shift"), await tab.locator("#failure").count()][1]);
-    await Promise.all([tab.waitForEvent("requestfailed"), saveButton(tab).click()]);
+    await agePage(tab);
+    await saveButton(tab).click();
+    await tab.locator("#failure").waitFor();
     for (const [name, value] of Object.entries(forms[tabs.indexOf(tab)].fields)) assert.equal(await control(name, tab).inputValue(), value);
     await tab.close();
   }

@@ -101,3 +101,21 @@ test("bulk deletion requires typing the token count", async () => {
   await admin.expectText(`${TOKENS} tokens deleted`);
   assert.deepEqual(errors, []);
 });
+
+test("a token opens whatever its serial is", async () => {
+  for (const serial of ["new", "import", "~new"]) {
+    await fixtures.enroll("hmac", serial, "", "odd name");
+    await page.goto(`${cluster.nodes[0].http}/manage/tokens?show=unassigned&q=odd`);
+    const row = page.locator("tr").filter({ has: page.getByText(serial, { exact: true }) });
+    if ((await page.locator("#token").count()) === 0) await row.locator("a.whole").click();
+    await admin.press("Edit");
+    await admin.expectText(`OTP token · ${serial}`);
+  }
+});
+
+test("a file of serials and seeds is not taken for daily passwords", async () => {
+  await page.goto(`${cluster.nodes[0].http}/manage/tokens/import`);
+  const buffer = Buffer.from("VENDOR1 3132333435363738393031323334353637383930\n");
+  await page.locator("[name=file]").setInputFiles({ name: "seeds.txt", mimeType: "text/plain", buffer });
+  await admin.expectText("put a comma between them");
+});

@@ -3,6 +3,8 @@
 //! `i18n-embed-fl` has a similar check, but it covers only English, misses a call that forgets all of its variables, and
 //! expands to a hash map, which `core` forbids. Its texts are also allocated, whereas most of ours sit in constant tables.
 
+#![expect(clippy::disallowed_macros, clippy::disallowed_methods, reason = "this runs at build time")]
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::fmt::Write as _;
@@ -86,11 +88,10 @@ fn collect_variables(pattern: &Pattern<&str>, names: &mut BTreeSet<String>) -> O
                 selector
             }
         };
-        let value = match inline {
-            InlineExpression::FunctionReference { id, arguments } if id.name == "NUMBER" => {
-                arguments.positional.first()
-            }
-            other => Some(other),
+        let value = if let InlineExpression::FunctionReference { id, arguments } = inline {
+            arguments.positional.first().filter(|_| id.name == "NUMBER")
+        } else {
+            Some(inline)
         };
         match value {
             Some(InlineExpression::VariableReference { id }) => drop(names.insert(id.name.to_owned())),

@@ -17,6 +17,7 @@ use percent_encoding::percent_decode_str;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
+use tessera_texts::text;
 
 use crate::endpoint_doc::Doc;
 
@@ -250,7 +251,7 @@ impl Params {
     /// Parses a number. An empty parameter is treated as absent.
     pub fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, Refusal> {
         let Some(text) = self.non_empty(name) else { return Ok(None) };
-        text.trim().parse().map(Some).map_err(|_| invalid_param(name, "expected a whole number"))
+        text.trim().parse().map(Some).map_err(|_| invalid_param(name, text!(error_expected_whole_number)))
     }
 
     /// Iterates over the parameters in request order. Lists yield their first element.
@@ -272,7 +273,7 @@ impl Params {
 }
 
 /// Builds an invalid-parameter error. Never echoes the value, which may be a secret.
-pub fn invalid_param(name: &str, problem: &str) -> Refusal {
+pub fn invalid_param(name: &str, problem: impl Into<tessera_texts::Text>) -> Refusal {
     Refusal::invalid(name, problem)
 }
 

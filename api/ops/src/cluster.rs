@@ -78,7 +78,7 @@ fn audited_failure(reason: impl std::fmt::Display) -> Failure {
 /// Formats a list of node IDs: "node 3", "nodes 1 and 3".
 #[must_use]
 pub fn node_list(language: Language, nodes: &[u64]) -> String {
-    language.localize(&localized::node_list(nodes)).to_owned()
+    language.localize(&localized::node_list(nodes))
 }
 
 /// Returns the cluster keys that are present on a node or still referenced.

@@ -10,7 +10,7 @@ use tessera_core::user::PolicyName;
 /// Returns the message and the fix, for replies that list warnings as strings.
 #[must_use]
 pub fn warning_line(finding: &Finding) -> String {
-    format!("{} {}", finding.message.to_string(), finding.fix.to_string())
+    format!("{} {}", finding.message, finding.fix)
 }
 
 /// Returns the warnings for the reply to a change of these policies.

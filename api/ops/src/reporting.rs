@@ -15,6 +15,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::Action;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
+use tessera_texts::text;
 
 use self::reader::Reports;
 use crate::audit::filter::parse_date;
@@ -28,7 +29,7 @@ fn realms(params: &Params) -> String {
 /// Parses a `YYYY-MM-DD` parameter as midnight UTC.
 pub fn date_param(params: &Params, name: &str) -> Result<Option<UnixMillis>, Refusal> {
     let Some(text) = params.non_empty(name) else { return Ok(None) };
-    parse_date(text.trim()).map(Some).ok_or_else(|| invalid_param(name, "expected a date such as 2026-11-21"))
+    parse_date(text.trim()).map(Some).ok_or_else(|| invalid_param(name, text!(common_expected_date_such_as)))
 }
 
 /// Returns the realms that the caller may see, along with their reports. Deleted reports are excluded.

@@ -32,7 +32,7 @@ pub fn read_request(params: &Params) -> Result<ListUserStatus, Refusal> {
         UserStatus::ALL
             .into_iter()
             .find(|status| status.name() == name)
-            .ok_or_else(|| invalid_param("status", &expected()))
+            .ok_or_else(|| invalid_param("status", expected()))
     };
     Ok(ListUserStatus {
         filter: read_filter(params),

@@ -1,5 +1,6 @@
 // The hand-written forms of the admin UI. `every-form.test.js` explains the properties.
 
+import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -27,8 +28,10 @@ export function adminForms(cluster, fixtures) {
   const removeToken = (id) => call("/admin/remove", { serial: id });
   const tokenHas = (name, value) => async (id) => (await fixtures.token(id))?.[name] === (value ?? id);
   const isDisabled = tokenHas("LinOtp.Isactive", false);
+  const reassign = (serial) => call("/admin/assign", { serial, ...owner("alice") });
+  const CHANGED_HANDS = /assigned, unassigned or deleted/;
   const onToken = (ask, press, more) => ({
-    source: "admin/tokens/detail.rs", given: addToken, at: (id) => `tokens/${id}?q=${id}&ask=${ask}`, press, meanwhile: removeToken, ...more,
+    source: "admin/tokens/detail.rs", given: addToken, at: (id) => `tokens/${id}?q=${id}&ask=${ask}`, press, meanwhile: reassign, ...more,
   });
   const onUser = (ask, press, more) => ({
     source: "admin/users/view.rs", given: addToken, at: (id) => `users/${REALM}/${id}?ask=${ask}`, press, ...more,
@@ -70,17 +73,19 @@ export function adminForms(cluster, fixtures) {
     "unlock a token": onToken("", "Unlock", { given: lock, says: "unlocked", holds: tokenHas("LinOtp.FailCount", 0) }),
     "disable a token": onToken("", "Disable", { says: "disabled", holds: isDisabled }),
     "undo from a confirmation": onToken("", "Undo", {
-      source: "admin/flash.rs", via: ["Disable"], says: "enabled", holds: not(isDisabled),
+      source: "admin/flash.rs", meanwhile: removeToken, via: ["Disable"], says: "enabled", holds: not(isDisabled),
     }),
-    "unassign a token": onToken("", "Unassign", { says: "unassigned", holds: tokenHas("User.username", "") }),
-    "delete a token": onToken("remove", "Delete", { says: "deleted", holds: not(fixtures.token.bind(fixtures)), again: /no token with serial/ }),
+    "unassign a token": onToken("", "Unassign", { says: "unassigned", holds: tokenHas("User.username", ""), again: CHANGED_HANDS }),
+    "delete a token": onToken("remove", "Delete", {
+      says: "deleted", holds: not(fixtures.token.bind(fixtures)), again: /no token with serial/,
+    }),
     "set a PIN": onToken("pin", "Save", {
       fields: () => ({ pin: "90210" }), says: "has a new PIN", holds: (id) => fixtures.logIn(id, `90210${codeAt(seedOf(id), 0)}`),
     }),
     "remove a PIN": onToken("no-pin", "Remove", { says: "no longer has a PIN", holds: (id) => fixtures.logIn(id, codeAt(seedOf(id), 0)) }),
     "assign a token": onToken("assign", "Assign", {
       given: addSpare, fields: (id) => ({ user: id }), invalid: { user: "nobody" }, says: "assigned", holds: tokenHas("User.username"),
-      meanwhile: (id) => call("/admin/assign", { serial: id, ...owner("alice") }),
+      again: CHANGED_HANDS,
     }),
     "resync a token": onToken("resync", "Resync", {
       fields: (id) => ({ otp1: codeAt(seedOf(id), 50), otp2: codeAt(seedOf(id), 51) }), invalid: { otp2: "123456" },
@@ -96,24 +101,28 @@ export function adminForms(cluster, fixtures) {
       says: "changed", holds: tokenHas("LinOtp.MaxFail", 55), read: (id) => fixtures.token(id),
       meanwhile: (id) => call("/admin/set", { serial: id, description: "red key" }),
     }),
+    "move a token out of its owner's realm": onToken("edit", "Save", {
+      prepare: (page) => page.locator(`[name='realms[]'][value=${REALM}]`).uncheck(), says: "select a realm of the token's owner", again: /select a realm/,
+      holds: async (id) => (await fixtures.token(id))["LinOtp.RealmNames"].includes(REALM),
+    }),
     "report a loss": onToken("lost", "Confirm the loss", { source: "admin/tokens/lost/view.rs", says: /lost|replacement|link/i, holds: isDisabled, again: /already been created/ }),
     "unlock selected tokens": {
       source: "admin/tokens/view.rs", given: withTwin(lock), at: (id) => `tokens?q=box-${id.slice(3)}`, prepare: selectToken, press: "Unlock",
-      says: "unlocked", holds: tokenHas("LinOtp.FailCount", 0), meanwhile: removeToken,
+      says: "unlocked", holds: tokenHas("LinOtp.FailCount", 0), meanwhile: removeToken, whenStale: /0 tokens unlocked/,
     },
     "disable selected tokens": {
       source: "admin/tokens/bulk/view.rs", given: withTwin(addToken), at: (id) => `tokens?q=box-${id.slice(3)}`, prepare: selectToken, via: ["Disable…"], press: "Disable",
-      says: "disabled", holds: isDisabled, meanwhile: removeToken,
+      says: "disabled", holds: isDisabled, meanwhile: reassign,
     },
     "assign a hardware token": {
       source: "admin/enroll/view.rs", given: addSpare, at: (id) => `tokens/new?user=${id}@${REALM}&type=stock`, press: /^Assign/,
       fields: (id) => ({ serial: id }), invalid: { serial: "nothing" }, says: "assigned", holds: tokenHas("User.username"),
-      meanwhile: (id) => call("/admin/assign", { serial: id, ...owner("alice") }),
+      meanwhile: reassign,
     },
     "confirm a first code": {
       source: "admin/enroll/view.rs", at: (id) => `tokens/new?user=${id}@${REALM}&type=hmac`, press: /^(Verify|Confirm|Finish|Check)/,
       prepare: (page, id) => page.locator("[name=otpkey]").fill(seedOf(id).toString("hex")), via: ["Show QR code"],
-      fields: (id) => ({ otp: codeAt(seedOf(id), 0) }), invalid: { otp: "12345" }, says: "created",
+      fields: (id) => ({ otp: codeAt(seedOf(id), 0) }), invalid: { otp: "12345" }, says: "created", again: /not awaiting verification/,
       holds: async (id) => (await fixtures.tokensOf(id)).some((token) => token["LinOtp.Isactive"]),
     },
     "register a security key": { source: "admin/enroll/devices.rs", testedIn: "passkeys.test.js" },
@@ -164,12 +173,16 @@ export function adminForms(cluster, fixtures) {
     },
     "remove an administrator": {
       source: "admin/administrators/view.rs", given: addAdmin, at: (id) => `administrators?ask=remove&about=${id}`, press: "Remove",
-      says: "deleted", holds: not(lists("/admins/list")), again: /not found/,
+      says: "deleted", holds: not(lists("/admins/list")), meanwhile: (username) => call("/admins/roles/set", { username, role: "owner" }),
     },
     "change a role": {
       source: "admin/administrators/role_view.rs", given: addAdmin, at: (id) => `administrators?ask=role&username=${id}`, press: "Save",
       prepare: (page) => page.getByLabel(/^Help desk/).check(), says: "has a new role", meanwhile: (username) => call("/admins/roles/remove", { username }),
       holds: async (id) => JSON.stringify(await call("/admins/roles")).match(/\{[^{}]*\}/g).some((role) => role.includes(id) && role.includes("helpdesk")),
+    },
+    "remove a role": {
+      source: "admin/administrators/role_view.rs", given: addAdmin, at: (id) => `administrators?ask=role&username=${id}`, press: "Remove role",
+      says: "no longer has a role", holds: not(lists("/admins/roles")), meanwhile: (username) => call("/admins/roles/set", { username, role: "owner" }),
     },
     "create an API key": {
       source: "admin/api_keys/view.rs", at: () => "keys?ask=create", press: "Create key", prepare: (page) => page.locator("[name='scope[]']").first().check(),
@@ -308,13 +321,23 @@ export function adminForms(cluster, fixtures) {
     "download a backup": onCluster("dialogs.rs", "Download backup", {
       at: () => "cluster?ask=backup", fields: () => ({ passphrase: NEW_PASSWORD, again: NEW_PASSWORD }), invalid: { again: "something else" }, downloads: true,
     }),
-    "remove a node": { source: "admin/cluster/dialogs.rs", testedIn: "cluster.test.js" },
     "withdraw a node's invitation": onCluster("nodes/view.rs", "Cancel join", {
       given: (id) => call("/cluster/token", { host: `${id}.example.com` }), says: /remov/, again: /./,
     }),
-    "rotate the cluster key": { source: "admin/cluster/keys/view.rs", testedIn: "cluster.test.js" },
+    "rotate the cluster key": onCluster("keys/view.rs", /^Activate key/, {
+      async given() {
+        execFileSync(process.env.TESSERA_BIN, ["key", "add", join(cluster.dir, "nodes/cluster.key")], { stdio: "ignore" });
+        const page = () => cluster.fetch(`${cluster.nodes[0].http}/manage/cluster/keys`, { headers: { Cookie: cluster.cookieHeader } });
+        await waitUntil("all nodes have the key", async () => (await (await page()).text()).includes("Activate key"));
+      },
+      at: () => "cluster/keys", says: "is now active",
+    }),
+    "remove a node": onCluster("dialogs.rs", "Remove permanently", {
+      at: () => `cluster?ask=remove&node=${cluster.nodes[1].id}`, says: "is being removed", issuesAnew: true,
+      settle: () => waitUntil("the node is gone", async () => (await call("/cluster/status")).nodes.length === 2),
+    }),
     "sign in": { source: "sign_in/view.rs", testedIn: "sign-in.test.js" },
-    "sign out": { source: "layout.rs", testedIn: "sign-in.test.js" },
+    "sign out": { source: "layout.rs", testedIn: "cluster.test.js" },
     "choose a language": { source: "layout.rs", at: () => "", press: "Deutsch", says: "Abmelden", storesNothing: true, settle: (_, page) => page.context().clearCookies({ name: /lang/ }) },
   };
 }

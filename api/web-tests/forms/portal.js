@@ -22,7 +22,7 @@ export function portalForms(cluster, fixtures) {
     "enter a password": anonymous("sign_in/view.rs", "/selfservice/login", "Sign in", {
       fields: (id) => ({ username: id, password: PASSWORD }), invalid: { password: "wrong" }, says: "Password accepted", storesNothing: true,
     }),
-    "choose another method": { source: "sign_in/view.rs", testedIn: "portal.test.js" },
+    "choose another method": { source: "sign_in/view.rs", testedIn: "sign-in.test.js" },
     "follow a link": anonymous("selfservice/enrollment_link.rs", "", "Get started", {
       given: undefined, says: "Add this account", storesNothing: true, issuesAnew: true,
       at: async (id) => (await cluster.call("/admin/invite", { user: id, realm: REALM, type: "totp", pin: PIN, send: "false" })).link.replace(/^.*?\/\/[^/]*/, ""),
@@ -38,8 +38,17 @@ export function portalForms(cluster, fixtures) {
       fields: (id) => ({ typed: `${id}@example.com` }), says: "Finish setting up", holds: tokenCount(2), issuesAnew: true,
     }),
     "get recovery codes": signedIn("layout.rs", "new/tan", "Show my codes", { says: "not be shown again", holds: tokenCount(2), issuesAnew: true }),
-    "start a setup over": { source: "selfservice/setup_view.rs", testedIn: "dead-ends.test.js" },
-    "start a token's setup over": { source: "selfservice/token/view.rs", testedIn: "dead-ends.test.js" },
+    "renew a pairing code": signedIn("setup_view.rs", "new", /expired/, {
+      via: [/^Push/], says: "Set up your phone", holds: tokenCount(2), issuesAnew: true,
+    }),
+    "start a setup over": signedIn("token/view.rs", "new", "Start over", {
+      async prepare(page) {
+        await page.getByRole("button", { name: /^Authenticator/ }).click();
+        await page.waitForURL(/\/try\//);
+        await page.reload();
+      },
+      says: "Add this account", holds: tokenCount(2), issuesAnew: true,
+    }),
     "rename a method": signedIn("token/view.rs", "tokens/ID", "Save", {
       fields: () => ({ description: "blue key" }), optional: { description: "blue key" }, mayBeEmpty: true, read: (id) => fixtures.token(id),
       says: /saved|renamed/i, holds: tokenHas("LinOtp.TokenDesc", "blue key"),
@@ -63,6 +72,6 @@ export function portalForms(cluster, fixtures) {
       holds: tokenHas("LinOtp.Count", 52), again: /./,
     }),
     "choose a language in the portal": anonymous("selfservice/layout.rs", "/selfservice/login", "Deutsch", { says: "Anmelden", storesNothing: true }),
-    "return to an application": { source: "selfservice/application_exit.rs", testedIn: "oidc-pages.test.js" },
+    "return to an application": { source: "selfservice/application_exit.rs", testedIn: "../tests/it/oidc/claims.rs" },
   };
 }

@@ -27,9 +27,14 @@ export function openBrowser({ dir, tls }, flags = /** @type {string[]} */ ([])) 
 export async function createContext(browser, { cookies = [], ...options } = {}) {
   const context = await browser.newContext({ locale: "en", viewport: { width: 1440, height: 900 }, ...options });
   context.setDefaultTimeout(TIMEOUT_MS);
+  // A page that is older than two seconds asks for its node before it sends a form, and a click does not wait for that.
+  // So that no test depends on its speed, pages age only through `agePage`.
+  await context.addInitScript(() => Object.assign(performance, { age: 0, now: () => performance.age }));
   await context.addCookies(cookies);
   return context;
 }
+
+export const agePage = (page) => page.evaluate(() => void (performance.age += 3000));
 
 /**
  * Opens a blank page and collects console messages, script errors and 5xx responses in `errors`. Ignores verbose

@@ -17,52 +17,49 @@ function showFailure(text) {
   if (text) document.body.append(Object.assign(document.createElement("p"), { id: "failure", role: "alert", textContent: text }));
 }
 
-// A form that loads a page would end on the browser's error page, without its input. Waiting for an answer at every
-// submission would slow all of them down, so the page asks while the user is still on the way to the button.
-const PROBE_INTERVAL_MS = 2000;
-let [isReachable, probedAt, isResending] = [true, 0, false];
+/** An answer of this age still counts as proof that the node is there. */
+const FRESH_MS = 2000;
+const PROBE_TIMEOUT_MS = 10 * 1000;
+const REPEAT_MS = 10 * 1000;
+let [answeredAt, isResending] = [performance.now(), false];
 /** The form that is loading the next page. */
 let pending = { content: "", until: 0 };
-
-async function probe() {
-  probedAt = Date.now();
-  const reply = await fetch("/static/tessera.css", { method: "HEAD", cache: "no-store" }).catch(() => undefined);
-  // A load balancer answers for nodes that have all stopped.
-  const wasReachable = isReachable;
-  isReachable = (reply?.status ?? 503) < 500;
-  // Leaving the page also aborts the request.
-  if (isReachable !== wasReachable && Date.now() >= pending.until) showFailure(isReachable ? undefined : pageText("offline"));
-  return isReachable;
-}
-
-for (const type of ["keydown", "input", "pointerover"]) {
-  document.addEventListener(type, (event) => {
-    const isInForm = event.target instanceof Element && event.target.closest("form[method=post]");
-    if (isInForm && Date.now() - probedAt >= PROBE_INTERVAL_MS) void probe();
-  });
-}
-
-// A browser that is offline may still reach a server on its own machine, and a node may be back, so ask before giving up.
-window.addEventListener("submit", async (event) => {
-  const [form, button] = [event.target, event.submitter];
-  if ((navigator.onLine && isReachable) || isResending || !(form instanceof HTMLFormElement) || form.method === "dialog") return;
-  event.preventDefault();
-  event.stopImmediatePropagation();
-  if (!(await probe())) return showFailure(pageText("offline"));
-  showFailure();
-  isResending = true;
-  form.requestSubmit(button);
-  isResending = false;
-}, { capture: true });
-
-// A second click would cancel the first request, whose result the user would then never see.
-const REPEAT_MS = 10 * 1000;
 window.addEventListener("pageshow", () => (pending.until = 0));
 
+/**
+ * Holds a submission back until the node has answered. Without an answer, the form stays.
+ * @param {SubmitEvent} event
+ * @param {HTMLFormElement} form
+ */
+async function sendIfReachable(event, form) {
+  event.preventDefault();
+  event.stopImmediatePropagation();
+  const options = { method: "HEAD", signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) };
+  const reply = await fetch("/static/tessera.css", { ...options, cache: "no-store" }).catch(() => undefined);
+  // A load balancer answers for nodes that have all stopped.
+  if ((reply?.status ?? 503) >= 500) {
+    pending.until = 0;
+    return showFailure(pageText("offline"));
+  }
+  showFailure();
+  [answeredAt, isResending] = [performance.now(), true];
+  form.requestSubmit(event.submitter);
+  isResending = false;
+}
+
+// A browser that is offline may still reach a server on its own machine, so ask before giving up.
 window.addEventListener("submit", (event) => {
   const form = event.target;
-  if (event.defaultPrevented || !(form instanceof HTMLFormElement) || form.getAttribute("method") !== "post") return;
+  if (!navigator.onLine && !isResending && form instanceof HTMLFormElement && form.method !== "dialog") void sendIfReachable(event, form);
+}, { capture: true });
+
+// This is for the forms that load a page. They would end on the browser's error page, without their input, and a second
+// click would cancel the first request, whose result the user would then never see.
+window.addEventListener("submit", (event) => {
+  const form = event.target;
+  if (event.defaultPrevented || isResending || !(form instanceof HTMLFormElement) || form.getAttribute("method") !== "post") return;
   const content = `${formUrl(form)} ${formBody(form, event.submitter)}`;
   if (content === pending.content && Date.now() < pending.until) return event.preventDefault();
   pending = { content, until: Date.now() + REPEAT_MS };
+  if (performance.now() - answeredAt >= FRESH_MS) void sendIfReachable(event, form);
 });

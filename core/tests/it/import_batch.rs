@@ -313,3 +313,11 @@ fn import_into_unknown_realm_is_rejected() {
     let Err(Refusal::Invalid(text)) = state.run(&request) else { panic!("not refused") };
     assert!(text.to_string().starts_with("target realm could not be assigned"), "{text}");
 }
+
+#[test]
+fn a_seed_of_less_than_80_bits_is_rejected() {
+    let rows = read_rows(Format::OathCsv, "A1,3132\nA2,313233343536373839\nA3,31323334353637383930\n");
+    let report = TestState::with_users().run(&batch(&rows)).unwrap();
+    let created: Vec<bool> = report.rows.iter().map(|row| row.outcome == ImportOutcome::Created).collect();
+    assert_eq!(created, [false, false, true]);
+}

@@ -220,6 +220,7 @@ common_application_name_not_found = Anwendung { $name } nicht gefunden
 common_pin = PIN
 common_code = Code
 common_administrator = Administrator
+common_expected_date_such_as = erwartet wird ein Datum wie 2026-11-21
 
 ## Action
 
@@ -1677,7 +1678,7 @@ error_unknown_realm_added = unbekannter Realm „{ $added }“
 error_must_entered_again_or = muss neu eingegeben oder entfernt werden, wenn sich URL, CA oder Proxy ändern
 error_policy_name_depends_on = Die Richtlinie { $name } hängt von den Resolvern des Realms { $realm } ab; ersetzen Sie den Resolver, wenn seine Benutzer umziehen, und verwenden Sie sonst `--enforce` auf der Kommandozeile
 error_policy_name_names_realm = Die Richtlinie { $name } nennt den Realm { $alias } und gälte nicht mehr für Anmeldungen mit diesem Namen, wenn er ein Alias von { $realm } wäre; ändern oder löschen Sie zuerst die Richtlinie
-error_changed_since_form_loaded = wurde geändert, seit das Formular geladen wurde; prüfen Sie die aktuellen Werte, und speichern Sie erneut
+error_changed_since_form_loaded = Die Daten wurden geändert, seit das Formular geladen wurde; prüfen Sie die aktuellen Werte, und speichern Sie erneut
 error_subscription_file_missing = Die Subskriptionsdatei fehlt
 error_subscription_file_cannot_used = Die Subskriptionsdatei ist nicht verwendbar: { $problem }
 error_use_links_set_selfservice = Um Links zu verwenden, setzen Sie selfservice.url auf die öffentliche URL dieses Clusters, etwa https://otp.example.com
@@ -1897,7 +1898,7 @@ error_application_name_checks_first = Die Anwendung { $name } prüft den ersten 
 error_application_already_key = Die Anwendung hat diesen Schlüssel bereits
 error_public_client_no_secret_revoke = Ein öffentlicher Client hat kein Secret; widerrufen Sie zuerst die Schlüssel der Anwendung
 error_seed_only_bytes_bytes = der Seed hat nur { $bytes } Bytes, braucht aber mindestens { $min }
-error_token_serial_not_deleted = Das Token { $serial } ist nicht gelöscht; löschen Sie es zuerst
+error_token_in_use_again = Das Token { $serial } wird wieder verwendet und wurde daher nicht endgültig gelöscht
 
 ## Field
 
@@ -2783,6 +2784,7 @@ policy_title_will_no_longer = „{ $title }“ gilt dann nicht mehr ({ $conditio
 policy_policy_name_not_found = Richtlinie „{ $name }“ nicht gefunden
 policy_no_administrator_would_able_change = Kein Administrator könnte danach noch Richtlinien ändern
 policy_policy_changed_so_not = Die Richtlinie wurde geändert und daher nicht gelöscht. Das ist ihre aktuelle Fassung.
+policy_choose_policy_file = wählen Sie eine Datei mit Richtlinien
 
 ## Portal
 
@@ -3115,6 +3117,8 @@ provider_none_yet = Noch kein Anbieter.{" "}
 provider_policy = Richtlinie{" "}
 provider_if_after_cannot_reached = , falls { $after } nicht erreichbar ist
 provider_channel_provider_name_not = Anbieter { $name } ({ $channel }) nicht gefunden
+provider_expected_whole_number_up = erwartet wird eine ganze Zahl bis 65535
+provider_each_line_needs_name = jede Zeile braucht einen Namen, einen Doppelpunkt und einen Wert
 
 ## RADIUS
 
@@ -3194,6 +3198,7 @@ report_assigned_tokens = Zugewiesene Token
 ## Reporting
 
 reporting_failed_read_reports_error = Die Berichte konnten nicht gelesen werden: { $error }
+reporting_must_not_after_end = darf nicht nach dem Enddatum liegen
 
 ## Resolver
 
@@ -3332,6 +3337,8 @@ resolver_users_can_append_their = Kann an den Benutzernamen angehängt werden: a
 resolver_create_realm = Realm anlegen
 resolver_choose_resolver_type = Resolver-Typ wählen
 resolver_no_file_chosen_or = Es wurde keine Datei gewählt, oder sie ist leer
+resolver_choose_at_least_one = wählen Sie mindestens einen Resolver
+resolver_realm_with_name_already = ein Realm mit diesem Namen existiert bereits
 
 ## Role
 
@@ -3859,6 +3866,8 @@ token_qr_code_scan = QR-Code scannen
 token_phone_approval = Bestätigung am Handy
 token_more_than_max_tokens = Mehr als { $max_tokens } Token passen; schränken Sie die Suche ein
 token_expected_date_and_time = erwartet werden Datum und Uhrzeit
+token_select_realm_tokens_owner = wählen Sie einen Realm des Besitzers, oder entziehen Sie ihm zuerst das Token
+token_nothing_changed_because_token = Es wurde nichts geändert, weil seit dem Laden der Seite ein Token zugewiesen, entzogen oder gelöscht wurde.
 
 ## Undo
 

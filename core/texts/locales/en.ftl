@@ -228,6 +228,7 @@ common_application_name_not_found = application { $name } not found
 common_pin = PIN
 common_code = Code
 common_administrator = Administrator
+common_expected_date_such_as = expected a date such as 2026-11-21
 
 ## Action
 
@@ -1685,7 +1686,7 @@ error_unknown_realm_added = unknown realm '{ $added }'
 error_must_entered_again_or = must be entered again or cleared when the URL, CA or proxy changes
 error_policy_name_depends_on = policy { $name } depends on the resolvers of realm { $realm }; if its users move, run `tessera resolver replace`, and otherwise use `--enforce` on the command line
 error_policy_name_names_realm = policy { $name } names the realm { $alias }, and would not apply to logins with that name if it were an alias of { $realm }; change or delete the policy first
-error_changed_since_form_loaded = changed since the form was loaded; check the current values, and save again
+error_changed_since_form_loaded = the data has changed since the form was loaded; check the current values, and save again
 error_subscription_file_missing = the subscription file is missing
 error_subscription_file_cannot_used = the subscription file cannot be used: { $problem }
 error_use_links_set_selfservice = to use links, set selfservice.url to this cluster's public URL, such as https://otp.example.com
@@ -1905,7 +1906,7 @@ error_application_name_checks_first = application { $name } checks the first fac
 error_application_already_key = the application already has this key
 error_public_client_no_secret_revoke = a public client has no secret; revoke the application's keys first
 error_seed_only_bytes_bytes = the seed has only { $bytes } bytes, but needs at least { $min }
-error_token_serial_not_deleted = token { $serial } is not deleted; delete it first
+error_token_in_use_again = token { $serial } is in use again, so it was not purged
 
 ## Field
 
@@ -2803,6 +2804,7 @@ policy_title_will_no_longer = “{ $title }” will no longer apply ({ $conditio
 policy_policy_name_not_found = policy '{ $name }' not found
 policy_no_administrator_would_able_change = no administrator would be able to change policies
 policy_policy_changed_so_not = The policy has changed, so it was not deleted. This is its current version.
+policy_choose_policy_file = choose a policy file
 
 ## Portal
 
@@ -3135,6 +3137,8 @@ provider_none_yet = None yet.{" "}
 provider_policy = Policy{" "}
 provider_if_after_cannot_reached = , if { $after } cannot be reached
 provider_channel_provider_name_not = { $channel } provider { $name } not found
+provider_expected_whole_number_up = expected a whole number up to 65535
+provider_each_line_needs_name = each line needs a name, a colon and a value
 
 ## RADIUS
 
@@ -3214,6 +3218,7 @@ report_assigned_tokens = Assigned tokens
 ## Reporting
 
 reporting_failed_read_reports_error = failed to read the reports: { $error }
+reporting_must_not_after_end = must not be after the end date
 
 ## Resolver
 
@@ -3352,6 +3357,8 @@ resolver_users_can_append_their = Users can append it to their username: alice@o
 resolver_create_realm = Create realm
 resolver_choose_resolver_type = Choose a resolver type
 resolver_no_file_chosen_or = no file was chosen, or it is empty
+resolver_choose_at_least_one = choose at least one resolver
+resolver_realm_with_name_already = a realm with this name already exists
 
 ## Role
 
@@ -3895,6 +3902,8 @@ token_qr_code_scan = QR code scan
 token_phone_approval = Phone approval
 token_more_than_max_tokens = more than { $max_tokens } tokens match; narrow the search
 token_expected_date_and_time = expected a date and time
+token_select_realm_tokens_owner = select a realm of the token's owner, or unassign the token first
+token_nothing_changed_because_token = Nothing was changed, because a token was assigned, unassigned or deleted since the page was loaded.
 
 ## Undo
 

@@ -49,7 +49,7 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let now = node.store().now();
     let count = call.params.number("hours")?.unwrap_or(24);
     if !(1..=HOURS_MAX).contains(&count) {
-        return Err(invalid_param("hours", &format!("expected a number from 1 to {HOURS_MAX}")).into());
+        return Err(invalid_param("hours", format!("expected a number from 1 to {HOURS_MAX}")).into());
     }
     let stats = LoginStats::load(node, call.run(ViewLoginStats).await?, now).await?;
     let hours: Vec<_> = recent_hours(now).take(count).collect();

@@ -182,17 +182,17 @@ fn read_batch<T: DeserializeOwned>(params: &Params, limits: &BatchLimits) -> Res
     let json = params.file("file").or_else(|| params.text("file").map(str::as_bytes));
     let json = json.ok_or(Refusal::MissingParameter("file"))?;
     if json.len() > limits.mebibytes * MIB {
-        return Err(invalid_param("file", &format!("larger than {} MiB", limits.mebibytes)));
+        return Err(invalid_param("file", format!("larger than {} MiB", limits.mebibytes)));
     }
     // The parser's own message may quote a secret, so only the position is reported.
     let invalid = |error: serde_json::Error| {
         let problem = if error.is_data() { "missing, unknown or invalid field" } else { "invalid JSON" };
-        invalid_param("file", &format!("{problem} at line {}, column {}", error.line(), error.column()))
+        invalid_param("file", format!("{problem} at line {}, column {}", error.line(), error.column()))
     };
     run_blocking(|| {
         // Count the items first, because millions of empty objects would take gigabytes once they are parsed.
         if serde_json::from_slice::<Vec<serde::de::IgnoredAny>>(json).map_err(invalid)?.len() > limits.items {
-            return Err(invalid_param("file", &format!("more than {} items", limits.items)));
+            return Err(invalid_param("file", format!("more than {} items", limits.items)));
         }
         serde_json::from_slice(json).map_err(invalid)
     })

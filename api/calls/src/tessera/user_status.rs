@@ -81,7 +81,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let offset = call.params.number("offset")?.unwrap_or(0);
     let limit = call.params.number("limit")?.unwrap_or(DEFAULT_LIMIT);
     if limit > LIMIT_MAX {
-        return Err(invalid_param("limit", &format!("must be at most {LIMIT_MAX}")).into());
+        return Err(invalid_param("limit", format!("must be at most {LIMIT_MAX}")).into());
     }
     let page = call.run(ListUserStatus { offset, limit, ..request }).await?;
     Ok(reply::value(UserStatusList {

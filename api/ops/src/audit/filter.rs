@@ -16,6 +16,7 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::Refusal;
 use tessera_core::time::time_zone::{self, WallTime, Zone};
 use tessera_core::time::{DateTime, UnixMillis};
+use tessera_texts::text;
 
 use super::labels::{actions_matching, reasons_matching};
 use super::login_filter::LoginFilter;
@@ -85,7 +86,7 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
     let (from, to) = (text("from"), text("to"));
     for (name, day) in [("from", &from), ("to", &to)] {
         if !day.is_empty() && parse_date(day).is_none() {
-            return Err(invalid_param(name, "expected a date such as 2026-11-21"));
+            return Err(invalid_param(name, text!(common_expected_date_such_as)));
         }
     }
     read_method(params)?;

@@ -32,7 +32,7 @@ impl LoginFilter {
         let names = params.non_empty("logins_realms").into_iter().flat_map(|list| list.split(','));
         let realms: Vec<String> = names.map(str::to_owned).collect();
         if realms.len() > REALMS_MAX {
-            return Err(invalid_param("logins_realms", &format!("at most {REALMS_MAX} realms are allowed")));
+            return Err(invalid_param("logins_realms", format!("at most {REALMS_MAX} realms are allowed")));
         }
         let time = |name| {
             params.number::<u32>(name).map(|seconds| seconds.map(u64::from).map(UnixMillis::from_seconds))

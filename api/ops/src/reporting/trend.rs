@@ -11,6 +11,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::access::{DELETE_BEFORE, PERIOD};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
+use tessera_texts::text;
 
 use super::{DAY_MS, date_param, remove, visible_reports};
 
@@ -48,7 +49,7 @@ impl TrendPeriod {
         let before = || UnixMillis(to.0.saturating_sub(DEFAULT_DAYS * DAY_MS));
         let from = date_param(params, "from")?.unwrap_or_else(before);
         if from >= to {
-            return Err(invalid_param("from", "must not be after the end date"));
+            return Err(invalid_param("from", text!(reporting_must_not_after_end)));
         }
         Ok(Self::new(from, to))
     }
@@ -156,7 +157,7 @@ pub async fn trends(
 
 /// Deletes reports older than the `date` parameter. Returns the date and the count.
 pub async fn delete_old_reports(call: &Call) -> Result<(String, u64), Failure> {
-    let missing = || invalid_param("date", "expected a date such as 2026-11-21");
+    let missing = || invalid_param("date", text!(common_expected_date_such_as));
     let before = date_param(&call.params, "date")?.ok_or_else(missing)?;
     let date = call.params.text("date").unwrap_or_default().trim().to_owned();
     Ok((date, remove(call, &DELETE_BEFORE, &TokenStatus::ALL.into(), before).await?))

@@ -142,7 +142,7 @@ pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Opti
     };
     let label = language.say(text);
     let text = match count {
-        1 if !subject.is_empty() || opposite.is_empty() => format!("{subject} {label}"),
+        1 if !subject.is_empty() => format!("{subject} {label}"),
         _ => say!(language, flash_count_tokens_label, count, label),
     };
     // Unassigning has no confirmation that could say this.

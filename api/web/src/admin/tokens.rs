@@ -9,4 +9,5 @@ pub(crate) mod link_page;
 pub(crate) mod lost;
 pub(crate) mod row;
 mod search;
+mod shown_owners;
 pub(crate) mod view;

@@ -1,8 +1,10 @@
 //! Labels for token types and states.
 
 use maud::{Html, html};
+use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::record::TokenType;
+use tessera_core::token::device::is_app;
 use tessera_texts::{Label, Language, msg, say};
 
 use super::Icon;
@@ -19,14 +21,10 @@ pub(crate) struct TokenTypeLabel {
 
 impl TokenTypeLabel {
     /// Returns the label for a token type such as `hmac`, ignoring case.
-    ///
-    /// Apps and hardware tokens share the same types, and only a generated serial indicates an app. Any other
-    /// token may be either, because files and scripts bring both.
-    pub(crate) fn new(token_type: &str, serial: &str) -> Self {
-        let is_generated = ["TOTP", "OATH", "HMAC", "LSTO"].iter().any(|prefix| serial.starts_with(prefix));
+    pub(crate) fn new(token_type: &str, is_app: bool) -> Self {
         let token_type = token_type.to_ascii_lowercase();
         let (icon, names) = match token_type.as_str() {
-            "hmac" | "totp" if is_generated => (Icon::Phone, msg::common_authenticator_app),
+            "hmac" | "totp" if is_app => (Icon::Phone, msg::common_authenticator_app),
             "hmac" | "totp" => (Icon::Token, msg::token_otp_token),
             "motp" => (Icon::Phone, msg::common_motp_app),
             "sms" => (Icon::Message, msg::common_sms),
@@ -48,6 +46,10 @@ impl TokenTypeLabel {
         };
         let shows_codes = ["hmac", "totp", "motp", "yubikey"].contains(&token_type.as_str());
         Self { icon, names, shows_codes }
+    }
+
+    pub(crate) fn of(token: &TokenRow) -> Self {
+        Self::new(token.token_type, is_app(token.serial.as_str(), &token.info.0))
     }
 
     pub(crate) const fn name(self, language: Language) -> &'static str {
@@ -154,5 +156,5 @@ pub(crate) fn type_label(language: Language, token_type: TokenType) -> &'static 
         (TokenType::Yubico, "YubiCloud"),
     ];
     let specific = labels.into_iter().find_map(|(known, label)| (known == token_type).then_some(label));
-    specific.unwrap_or_else(|| TokenTypeLabel::new(token_type.name(), "").name(language))
+    specific.unwrap_or_else(|| TokenTypeLabel::new(token_type.name(), false).name(language))
 }

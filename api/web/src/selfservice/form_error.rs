@@ -78,7 +78,6 @@ pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Html 
     }
 }
 
-#[expect(clippy::too_many_lines, reason = "a table of texts")]
 const fn text(error: &FormError) -> Label {
     match error {
         FormError::Credentials => msg::portal_sign_in_failed_check,

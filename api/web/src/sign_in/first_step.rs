@@ -199,7 +199,7 @@ async fn enter_administration(call: &Call, next: &str, credentials: Credentials)
         }
     };
     let admin = match call.run_as_action(ADMIN_AUDIT_ACTION, request).await {
-        Ok(AdminLoginResult::Accepted(admin)) => admin,
+        Ok(AdminLoginResult::Accepted(admin)) => *admin,
         Ok(AdminLoginResult::Unavailable)
         | Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => {
             return Ok(Err(FormError::Outage));

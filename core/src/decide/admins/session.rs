@@ -90,7 +90,7 @@ pub struct ExplainedAdminLogin(pub AdminLogin);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminLoginResult {
-    Accepted(AuthenticatedAdmin),
+    Accepted(Box<AuthenticatedAdmin>),
     Rejected,
     /// A resolver could not check the password. This is no refusal, because a guess at another one must be committed.
     Unavailable,
@@ -105,7 +105,7 @@ impl Request for ExplainedAdminLogin {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<AdminLoginResult, Stop> {
         Ok(match self.0.decide(cx)? {
-            Some(admin) => AdminLoginResult::Accepted(admin),
+            Some(admin) => AdminLoginResult::Accepted(Box::new(admin)),
             None if outage::affects_sign_in(cx)? => AdminLoginResult::Unavailable,
             None => AdminLoginResult::Rejected,
         })

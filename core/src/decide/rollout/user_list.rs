@@ -18,7 +18,8 @@ use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::resolver::roster::{Freshness, RosterUser};
 use crate::settings::LastAccess;
 use crate::time::UnixMillis;
-use crate::user::{RealmName, Serial};
+use crate::token::device::is_app;
+use crate::user::RealmName;
 
 /// Selects users. An empty field matches all users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -73,8 +74,8 @@ pub struct UserRow {
     pub user: RosterUser,
     /// `None` if the caller may not see the tokens of this realm.
     pub status: Option<UserStatus>,
-    /// The tokens whose enrollment is complete.
-    pub tokens: Vec<(TokenType, Serial)>,
+    /// The type of each token that is set up, and whether it is known to be an app.
+    pub tokens: Vec<(TokenType, bool)>,
     pub last_login: Option<UnixMillis>,
 }
 
@@ -162,7 +163,7 @@ fn row(cx: &mut Context<'_>, users: &RealmUsers, user: &RosterUser, status: Opti
     for (serial, token, state) in users.tokens_of(cx, user) {
         if state != TokenState::Pending {
             row.last_login = row.last_login.max(cx.view.untracked_state().usage(&serial).last_success_at);
-            row.tokens.push((token.token_type, serial));
+            row.tokens.push((token.token_type, is_app(serial.as_str(), &token.info)));
         }
     }
     row

@@ -55,7 +55,7 @@ pub(super) fn is_valid_name(text: &str, max_len: usize) -> bool {
 }
 
 pub(super) fn conflict(parameter: &str, problem: Text) -> Refusal {
-    Refusal::unusable(ErrorKind::Conflict, parameter, problem.into())
+    Refusal::unusable(ErrorKind::Conflict, parameter, problem)
 }
 
 pub(super) fn known_realm(configuration: &Configuration, realm: RealmName) -> Result<RealmName, Refusal> {

@@ -38,7 +38,7 @@ pub struct EnrolledToken {
 }
 
 /// Maximum description length in characters. Longer descriptions are truncated.
-pub(super) const DESCRIPTION_LEN_MAX: usize = 80;
+pub const DESCRIPTION_LEN_MAX: usize = 80;
 const ROLLOUT_SCOPE: &str = r#"{"path":["userservice"]}"#;
 
 impl Request for Init {

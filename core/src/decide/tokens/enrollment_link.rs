@@ -102,7 +102,7 @@ pub(crate) fn prepare_token(cx: &mut Context<'_>, token: &Init, user: &KnownUser
 /// Returns the base URL for links. It comes from a setting, because the request's host is untrusted.
 pub(crate) fn link_base_url(configuration: &Configuration) -> Result<&str, Refusal> {
     let text = text!(error_use_links_set_selfservice);
-    configuration.settings.selfservice_base_url().ok_or_else(|| Refusal::Conflict(text))
+    configuration.settings.selfservice_base_url().ok_or(Refusal::Conflict(text))
 }
 
 pub(crate) fn link_url(configuration: &Configuration, secret: &SecretText) -> Result<SecretText, Refusal> {

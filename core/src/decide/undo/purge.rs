@@ -33,7 +33,7 @@ impl Request for PurgeDeleted {
         // Its permission check comes first, and a refusal discards its writes.
         Purge { serial: Some(serial.to_string()) }.decide(cx)?;
         if exists {
-            return Err(Refusal::Conflict(text!(error_token_serial_not_deleted, serial)).into());
+            return Err(Refusal::Conflict(text!(error_token_in_use_again, serial)).into());
         }
         Ok(())
     }

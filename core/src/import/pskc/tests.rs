@@ -113,6 +113,8 @@ fn parses_plaintext_secrets() {
 fn decrypts_secrets_with_key() {
     let expected = [format!("11 totp 987654321 {SEED} len=8 hash=sha256 step=60 desc=imported")];
     assert_eq!(summarize(&parse(&key_protected_file(), &key(), false).unwrap()), expected);
+    let grouped = KeyProtection::Key(SecretText::from("1234 5678 9012 3456 7890 1234 5678 9012"));
+    assert_eq!(summarize(&parse(&key_protected_file(), &grouped, false).unwrap()), expected);
     let wrong = KeyProtection::Key(SecretText::from("12345678901234567890123456789013"));
     assert!(first_error(&key_protected_file(), &wrong).contains("The MAC value for 987654321 does not fit"));
     assert!(first_error(&key_protected_file(), &KeyProtection::Plain).contains("is encrypted"));

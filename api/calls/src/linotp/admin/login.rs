@@ -69,7 +69,7 @@ pub(crate) async fn sign_in(
 ) -> Result<Result<AuthenticatedAdmin, Rejection>, Failure> {
     let request = ExplainedAdminLogin(AdminLogin { login: login.to_owned(), password });
     let admin = match call.run(FirstFactor(EitherReading { request, alternative })).await {
-        Ok(AdminLoginResult::Accepted(admin)) => admin,
+        Ok(AdminLoginResult::Accepted(admin)) => *admin,
         Ok(AdminLoginResult::Unavailable)
         | Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => return Err(outage()),
         // Unknown users, ambiguous usernames and wrong passwords all get the same reply.

@@ -204,7 +204,7 @@ fn parse_column(parameter: &str, name: &str) -> Result<Column, Refusal> {
 
 fn unknown_column(parameter: &str, name: &str) -> Refusal {
     let names: Vec<&str> = COLUMNS.iter().map(|(_, name, _)| *name).collect();
-    invalid_param(parameter, &format!("'{name}' is not one of {}", names.join(", ")))
+    invalid_param(parameter, format!("'{name}' is not one of {}", names.join(", ")))
 }
 
 fn cells(CheckedAuditRow { number, row, integrity_verified: proven }: &CheckedAuditRow) -> Vec<Value> {

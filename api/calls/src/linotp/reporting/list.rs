@@ -95,7 +95,7 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let sort = params.non_empty("sortby").unwrap_or("timestamp").to_owned();
     if !SORTABLE_COLUMNS.contains(&sort.as_str()) {
         return Err(
-            invalid_param("sortby", &format!("expected one of {}", SORTABLE_COLUMNS.join(", "))).into()
+            invalid_param("sortby", format!("expected one of {}", SORTABLE_COLUMNS.join(", "))).into()
         );
     }
     let descending = params.text("sortdir").is_some_and(|text| text.eq_ignore_ascii_case("desc"));

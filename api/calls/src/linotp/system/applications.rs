@@ -119,7 +119,7 @@ pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
         .iter()
         .find(|(name, _)| matches!(*name, "group" | "method" | "redirect_uri" | "logout_uri"))
     {
-        return Err(invalid_param(name, &format!("unknown parameter; use '{name}s'")).into());
+        return Err(invalid_param(name, format!("unknown parameter; use '{name}s'")).into());
     }
     let request = read(&mut call.params)?;
     let (saved, impact) = run_or_preview(&call, request).await?;

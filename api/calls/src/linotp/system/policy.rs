@@ -495,7 +495,7 @@ pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
     let file = match upload {
         Some(bytes) => Some(
             decode_text(bytes.to_vec(), encoding)
-                .map_err(|problem| invalid_param("file", &problem.to_string()))?,
+                .map_err(|problem| invalid_param("file", problem.to_string()))?,
         ),
         None => raw_param(&call.params, "file"),
     };

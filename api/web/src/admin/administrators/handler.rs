@@ -93,7 +93,8 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             return sign_in_again(call, request).await;
         }
         "remove" => {
-            call.run_as_action("admins/remove", RemoveAdmin { login }).await?;
+            call.run_as_action("admins/remove", Editor::open(call).policy_submission(RemoveAdmin { login }))
+                .await?;
             "remove"
         }
         _ => return Err(Refusal::Invalid(text!(common_unknown_action_action, action)).into()),
@@ -105,7 +106,8 @@ async fn change_role(call: &Call, action: &str, form: RoleForm) -> Result<Reply,
     let language = call.page_request.language;
     let subject = holder_label(language, &form.holder.parse()?);
     let action = if action == "remove-role" {
-        call.run_as_action("admins/roles/remove", RemoveRole(form.holder)).await?;
+        let submission = Editor::open(call).policy_submission(RemoveRole(form.holder));
+        call.run_as_action("admins/roles/remove", submission).await?;
         "no-role"
     } else {
         let role = form.selection(language)?;

@@ -197,7 +197,7 @@ impl AdministratorsPage<'_> {
             Dialog::Remove => (
                 say!(language, admin_remove_username, username),
                 self.removal_warning(language),
-                hidden_input("username", username),
+                html! { (hidden_input("username", username)) (self.revision) },
                 "stop",
                 "remove",
                 language.say(msg::common_remove_label),

@@ -36,7 +36,7 @@ pub(super) async fn page(
         match tested {
             Ok(reply) => result = Some(reply),
             Err(failure) => {
-                problem = Some(problem_text(call.page_request.language, &extract_refusal(failure)?))
+                problem = Some(problem_text(call.page_request.language, &extract_refusal(failure)?));
             }
         }
     }

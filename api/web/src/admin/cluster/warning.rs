@@ -59,7 +59,7 @@ impl Warning {
             Self::Unreachable { node, .. } => {
                 say!(language, cluster_node_node_unreachable, node)
             }
-            Self::Member(finding) => language.localize(&finding.message).to_owned(),
+            Self::Member(finding) => language.localize(&finding.message),
             Self::Zone(ZoneWarning::CriticalZone { zone, voters, total }) => {
                 say!(language, cluster_zone_zone_voters_total, zone, voters, total)
             }
@@ -85,7 +85,7 @@ impl Warning {
         let text = match self {
             Self::NoLeader => msg::cluster_logins_paused_during_election,
             Self::Unreachable { .. } => msg::cluster_restart_node_and_will,
-            Self::Member(finding) => return language.localize(&finding.fix).to_owned(),
+            Self::Member(finding) => return language.localize(&finding.fix),
             Self::Zone(ZoneWarning::CriticalZone { .. }) => msg::cluster_if_zone_fails_cluster,
             Self::Zone(ZoneWarning::NoVoterInLeaderZone { .. }) => msg::cluster_check_autopilot_leader_zone,
             Self::Disk { free, .. } => {
@@ -93,7 +93,7 @@ impl Warning {
                 return say!(language, cluster_free_mb_free_node, free);
             }
             Self::AuditLog(node, problem) => {
-                return language.localize(&audit_log::problem(*node, *problem).fix).to_owned();
+                return language.localize(&audit_log::problem(*node, *problem).fix);
             }
             Self::Clock { .. } => msg::cluster_synchronize_hosts_clock_with,
             Self::RemovalBlocked { unreachable, .. } => {

@@ -41,7 +41,7 @@ pub(super) fn method_name(language: Language, token_type: TokenType) -> String {
         return language.say(msg::common_counter_based_app_hotp).to_owned();
     }
     // Pass a serial that looks generated, to get the label for an app rather than for a hardware token.
-    TokenTypeLabel::new(token_type.name(), "TOTP").name(language).to_owned()
+    TokenTypeLabel::new(token_type.name(), true).name(language).to_owned()
 }
 
 fn audience(job: &InvitationJobV1) -> String {

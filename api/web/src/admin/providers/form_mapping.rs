@@ -9,6 +9,7 @@ use tessera_core::configuration::fields::{Field, FieldType, Presence, Role};
 use tessera_core::decision::Refusal;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::url_password::{SECRET_MASK, with_masked_password};
+use tessera_texts::text;
 
 use super::fields::{ENCRYPTION, fields_of};
 use super::form::{self, FormValues};
@@ -218,14 +219,14 @@ fn read(field: &Field, input: &str, before: Option<&Value>) -> Result<Option<Val
         FieldType::Number => Value::from(
             input
                 .parse::<u16>()
-                .map_err(|_| invalid_param(field.key, "expected a whole number up to 65535"))?,
+                .map_err(|_| invalid_param(field.key, text!(provider_expected_whole_number_up)))?,
         ),
         FieldType::Mapping => {
             let mut members = Map::new();
             for line in input.lines().filter(|line| !line.trim().is_empty()) {
                 let (name, value) = line
                     .split_once(':')
-                    .ok_or_else(|| invalid_param(field.key, "each line needs a name, a colon and a value"))?;
+                    .ok_or_else(|| invalid_param(field.key, text!(provider_each_line_needs_name)))?;
                 let (name, value) = (name.trim(), value.trim());
                 let existing = before
                     .and_then(|before| before.get(name))
@@ -236,7 +237,7 @@ fn read(field: &Field, input: &str, before: Option<&Value>) -> Result<Option<Val
         }
         FieldType::Json => serde_json::from_str(input).map_err(|error| {
             let (line, column) = (error.line(), error.column());
-            invalid_param(field.key, &format!("invalid JSON (line {line}, column {column})"))
+            invalid_param(field.key, format!("invalid JSON (line {line}, column {column})"))
         })?,
         FieldType::Text | FieldType::Multiline | FieldType::Choice(_) | FieldType::Secret => {
             Value::from(input)

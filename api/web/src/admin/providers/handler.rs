@@ -77,7 +77,7 @@ fn channel(call: &Call) -> Result<Channel, Refusal> {
     Channel::ALL
         .into_iter()
         .find(|channel| channel.name() == code)
-        .ok_or_else(|| invalid_param("type", &format!("'{code}' is not one of sms, email, voice, push")))
+        .ok_or_else(|| invalid_param("type", format!("'{code}' is not one of sms, email, voice, push")))
 }
 
 async fn list_providers(call: &Call, channel: Channel) -> Result<Vec<ListedProvider>, Failure> {

@@ -46,7 +46,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             }
             Err(failure) => Some(form_problem(&call, failure)?),
         },
-        Some(other) => return Err(invalid_param("action", &format!("unknown action '{other}'")).into()),
+        Some(other) => return Err(invalid_param("action", format!("unknown action '{other}'")).into()),
     };
     let ctx = AdminContext::open(&call, Section::Reports).await?;
     let (rows, all) = current_counts(&call, &ctx).await?.unzip();

@@ -190,11 +190,11 @@ fn parse_mapping(name: &str, text: &str) -> Result<String, Refusal> {
     let mut all = BTreeMap::new();
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
         let Some((field, value)) = line.split_once('=') else {
-            return Err(invalid_param(name, &format!("'{line}': expected a line such as 'email = mail'")));
+            return Err(invalid_param(name, format!("'{line}': expected a line such as 'email = mail'")));
         };
         all.insert(field.trim(), value.trim());
     }
-    serde_json::to_string(&all).map_err(|problem| invalid_param(name, &problem.to_string()))
+    serde_json::to_string(&all).map_err(|problem| invalid_param(name, problem.to_string()))
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ use tessera_core::decide::users::resolver::ResolverView;
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
 use tessera_core::user::{RealmName, ResolverSpec};
+use tessera_texts::text;
 
 use super::fields;
 use super::view::{NewRealm, ResolverRow, ResolverType, ResolversPage};
@@ -79,7 +80,7 @@ async fn create_realm(call: &Call) -> Result<Reply, Failure> {
     let specs: Vec<&ResolverSpec> =
         views.filter(|view| chosen.contains(&view.name)).map(|view| &view.spec).collect();
     if specs.is_empty() {
-        return Err(invalid_param("stores", "choose at least one resolver").into());
+        return Err(invalid_param("stores", text!(resolver_choose_at_least_one)).into());
     }
     set_realm(call, &name, &specs).await?;
     Ok(Flash::new("create", name.as_str()).redirect_to(call, "/manage/stores"))
@@ -89,10 +90,10 @@ async fn create_realm(call: &Call) -> Result<Reply, Failure> {
 pub(super) async fn new_realm_name(call: &Call, parameter: &str) -> Result<RealmName, Failure> {
     let submitted = call.params.text(parameter).unwrap_or_default();
     let name =
-        RealmName::parse(submitted).map_err(|problem| invalid_param(parameter, &problem.to_string()))?;
+        RealmName::parse(submitted).map_err(|problem| invalid_param(parameter, problem.to_string()))?;
     let known = call.run_as_action("system/getRealms", GetRealms::default()).await?;
     if known.iter().any(|realm| realm.name == name) {
-        return Err(invalid_param(parameter, "a realm with this name already exists").into());
+        return Err(invalid_param(parameter, text!(resolver_realm_with_name_already)).into());
     }
     Ok(name)
 }

@@ -272,10 +272,10 @@ fn searchable_text(row: &Row) -> String {
 fn stored_value_warning(language: Language, key: &str, stored: Option<&str>) -> Html {
     let warning = match find(key) {
         _ if key == "selfservice.url" && stored.is_some_and(has_path) => {
-            Some(language.localize(&public_url_path().message).to_owned())
+            Some(language.localize(&public_url_path().message))
         }
         Some(row) if needs_plaintext(key) && stored.and_then(|text| row.parse(text)).is_none() => {
-            Some(language.localize(&unreadable(key, row.effective(stored).as_deref()).message).to_owned())
+            Some(language.localize(&unreadable(key, row.effective(stored).as_deref()).message))
         }
         Some(_) => None,
         None => nearest_key(key).map(|known| say!(language, settings_tessera_does_not_use, known)),

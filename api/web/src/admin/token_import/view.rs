@@ -6,6 +6,8 @@ use tessera_api_ops::token_import::preview::PreviewRow;
 use tessera_core::import::ImportProblem;
 use tessera_core::import::format::Format;
 use tessera_core::import::notes::ImportNotes;
+use tessera_core::record::TokenInfo;
+use tessera_core::token::device::is_app;
 use tessera_texts::{Label, Language, msg, say};
 
 use super::problems::{line_errors, notes, table_fields};
@@ -281,7 +283,7 @@ fn samples(language: Language, samples: &[PreviewRow]) -> Html {
                         @for sample in samples {
                             tr {
                                 td { (sample.serial) }
-                                td { (TokenTypeLabel::new(&sample.token_type, &sample.serial).render(language)) }
+                                td { (TokenTypeLabel::new(&sample.token_type, is_app(&sample.serial, &TokenInfo::new())).render(language)) }
                                 td { (codes(sample)) }
                                 @if has_users {
                                     td { (sample.user.as_deref().unwrap_or_default()) }

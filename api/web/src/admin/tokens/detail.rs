@@ -46,6 +46,7 @@ impl Dialog {
 pub(crate) struct TokenDetail<'a> {
     pub(crate) serial: &'a str,
     pub(crate) owner: Option<&'a Owner>,
+    pub(crate) shown_owner: &'a Html,
     pub(crate) kind: TokenTypeLabel,
     pub(crate) state: TokenState,
     pub(crate) active: bool,
@@ -94,7 +95,7 @@ impl TokenDetail<'_> {
     }
 
     fn form(&self, class: &str, content: &Html) -> Html {
-        let body = html! { (hidden_input("back", self.return_url)) (content) };
+        let body = html! { (hidden_input("back", self.return_url)) (self.shown_owner) (content) };
         Form { action: &self.url(), csrf: self.csrf }.wrap(class, &body)
     }
 
@@ -127,10 +128,10 @@ impl TokenDetail<'_> {
                 (alert(self.problem))
                 @if self.dialog == Dialog::Closed {
                     (self.status_note(language))
-                    (self.recent_activity(language))
-                    (self.properties(language))
                     (self.render_buttons(language))
                     (self.permissions.remark(language))
+                    (self.recent_activity(language))
+                    (self.properties(language))
                 } @else {
                     (self.render_dialog(language))
                 }
@@ -279,6 +280,7 @@ impl TokenDetail<'_> {
         }
     }
 
+    #[expect(clippy::too_many_lines, reason = "one arm for each dialog")]
     fn render_dialog(&self, language: Language) -> Html {
         let back = self.back(&self.url());
         let dialog_form =
@@ -293,6 +295,15 @@ impl TokenDetail<'_> {
                     },
                 )
             };
+        let code = |name, label, is_first: bool| {
+            field(
+                name,
+                language.say(label),
+                "",
+                None,
+                &html! { input.input name=(name) id=(name) inputmode="numeric" autocomplete="off" autofocus[is_first]; },
+            )
+        };
         match self.dialog {
             Dialog::Closed => html! {},
             Dialog::Pin => dialog_form(
@@ -325,22 +336,13 @@ impl TokenDetail<'_> {
             Dialog::TestCode => dialog_form(
                 language.say(msg::token_test_code),
                 language.say(msg::token_enter_tokens_current_code),
-                &field(
-                    "code",
-                    language.say(msg::common_code),
-                    "",
-                    None,
-                    &html! { input.input name="code" id="code" inputmode="numeric" autocomplete="off" autofocus; },
-                ),
+                &code("code", msg::common_code, true),
                 ("main", "try", language.say(msg::common_test)),
             ),
             Dialog::Resync => dialog_form(
                 language.say(msg::token_resync_token),
                 language.say(msg::token_enter_two_consecutive_codes),
-                &html! {
-                    (field("otp1", language.say(msg::token_first_code), "", None, &html! { input.input name="otp1" id="otp1" inputmode="numeric" autocomplete="off" autofocus; }))
-                    (field("otp2", language.say(msg::common_next_code), "", None, &html! { input.input name="otp2" id="otp2" inputmode="numeric" autocomplete="off"; }))
-                },
+                &html! { (code("otp1", msg::token_first_code, true)) (code("otp2", msg::common_next_code, false)) },
                 ("main", "resync", language.say(msg::common_resync_label)),
             ),
             Dialog::Assign => dialog_form(

@@ -8,15 +8,19 @@ use std::collections::BTreeMap;
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
+use tessera_core::configuration::Configuration;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::submission::REVISION;
+use tessera_core::decide::tokens::enroll::DESCRIPTION_LEN_MAX;
 use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::set_validity::SetValidity;
+use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::decision::Refusal;
+use tessera_core::user::{Owner, RealmName};
 use tessera_texts::{Language, msg, text};
 
-use super::row::Settings;
+use super::row::{Settings, settings};
 use crate::admin::forms::{Control, Editor, Field, Group};
 use crate::components::hidden_input;
 use crate::local_time::utc_seconds;
@@ -100,16 +104,27 @@ fn edits<'a>(call: &Call, stored: &'a Settings) -> Result<BTreeMap<&'a str, Stri
         if field.control == Control::Number && !typed.is_empty() && typed.parse::<u32>().is_err() {
             return Err(Refusal::invalid(field.name, msg::error_expected_whole_number));
         }
+        // `admin/set` would cut it off without a word, as LinOTP's does.
+        if field.name == "description" && typed.chars().count() > DESCRIPTION_LEN_MAX {
+            return Err(Refusal::invalid(
+                field.name,
+                text!(error_at_most_text_len, text_len_max = DESCRIPTION_LEN_MAX),
+            ));
+        }
         edits.insert(field.name, typed);
     }
     Ok(edits)
 }
 
 /// Checks all input before it saves any, because the properties, limits and realms each take a request.
-pub(super) async fn save(call: &Call, serial: &str, stored: &Settings) -> Result<(), Failure> {
+pub(super) async fn save(call: &Call, token: &TokenRow) -> Result<(), Failure> {
+    let (serial, stored) = (token.serial.as_str(), &settings(token));
     let mut edits = edits(call, stored)?;
     reject_unusable_limits(&edits, stored)?;
     let (realms, limits) = (edits.remove("realms"), take_limits(&mut edits)?);
+    if let Some((realms, owner)) = realms.as_ref().zip(token.owner.as_ref()) {
+        check_realms(&call.shared.node.configuration(), realms, owner)?;
+    }
     let parsed = edits.iter().map(|(name, value)| TokenProperty::parse(name, value));
     let changes: Vec<_> = parsed.filter_map(Result::transpose).collect::<Result<_, _>>()?;
     if !changes.is_empty() {
@@ -125,6 +140,15 @@ pub(super) async fn save(call: &Call, serial: &str, stored: &Settings) -> Result
             .await?;
     }
     Ok(())
+}
+
+/// A token that leaves its owner's realms would still look ready, but no longer let them in.
+fn check_realms(configuration: &Configuration, realms: &str, owner: &Owner) -> Result<(), Refusal> {
+    let mut chosen = realms.split(',').filter_map(|name| configuration.realms.get(&RealmName::from(name)));
+    if chosen.any(|realm| realm.resolvers.contains(&owner.resolver)) {
+        return Ok(());
+    }
+    Err(Refusal::invalid("realms", text!(token_select_realm_tokens_owner)))
 }
 
 /// Rejects limits that no login can meet. The API accepts them, as LinOTP's does.

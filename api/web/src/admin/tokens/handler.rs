@@ -21,7 +21,7 @@ use super::detail::{Dialog, TokenDetail};
 use super::row::{self, user_url};
 use super::search::Search;
 use super::view::{TokenPermissions, TokensPage, list_query};
-use super::{actions, bulk, edit, lost};
+use super::{actions, bulk, edit, lost, shown_owners};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
@@ -69,6 +69,7 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
 async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> Result<Reply, Failure> {
     let detail_url = token_url(serial);
     let page = if back.is_empty() { detail_url.as_str() } else { back };
+    shown_owners::check(call, &[serial])?;
     match action {
         "pin" => actions::set_pin(call, serial).await?,
         "no-pin" => actions::store_pin(call, serial, SecretText::default()).await?,
@@ -86,7 +87,7 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
             return Ok(see_other(&format!("{detail_url}?ask=found")));
         }
         "found" => actions::apply(call, "enable", serial).await?,
-        "edit" => edit::save(call, serial, &row::settings(&token(call, serial).await?)).await?,
+        "edit" => edit::save(call, &token(call, serial).await?).await?,
         _ => actions::apply(call, action, serial).await?,
     }
     let page = if action == "remove" && back.is_empty() { "/manage/tokens" } else { page };
@@ -129,7 +130,8 @@ async fn render_page(
     let pane = TokenDetail {
         serial: token.serial.as_str(),
         owner: row::owner(ctx.language, &token).as_ref(),
-        kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
+        shown_owner: &shown_owners::input(call, &[serial]),
+        kind: TokenTypeLabel::of(&token),
         state: token.state,
         active: token.active,
         locked_until: token.locked_until.map(|until| ctx.timestamp(call, until)),

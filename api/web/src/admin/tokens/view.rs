@@ -276,7 +276,7 @@ impl TokensPage<'_> {
             tr aria-selected=[(serial == self.open_serial).then_some("true")] {
                 td { label.check { input type="checkbox" name="serial[]" value=(serial) aria-label=(select); } }
                 td.who { a.whole href=(address) { (name) } " " span.soft { (realm) } }
-                td.what { (TokenTypeLabel::new(row.token_type, serial).render(language)) }
+                td.what { (TokenTypeLabel::of(row).render(language)) }
                 td.serial.soft { (serial) }
                 td.how { (state_badge(language, row.state)) }
                 @if self.records_last_login {

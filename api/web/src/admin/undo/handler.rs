@@ -15,7 +15,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
-use tessera_texts::msg;
+use tessera_texts::{msg, text};
 use tracing::Instrument as _;
 
 use super::list::{ListPage, title};
@@ -31,7 +31,8 @@ const RESTORE_TIMEOUT: Duration = Duration::from_secs(120);
 /// Reads the API's parameters, and the form's times.
 fn read_filter(params: &Params) -> Result<UndoFilter, Refusal> {
     let time = |name| {
-        let parse = |text| utc_seconds(text).ok_or_else(|| invalid_param(name, "expected a date and time"));
+        let parse =
+            |text| utc_seconds(text).ok_or_else(|| invalid_param(name, text!(token_expected_date_and_time)));
         Ok::<_, Refusal>(params.non_empty(name).map(parse).transpose()?.map(UnixMillis::from_seconds))
     };
     let filter = undo::read_filter(params)?;

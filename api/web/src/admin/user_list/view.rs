@@ -202,10 +202,8 @@ impl UsersPage<'_> {
 
     fn row(&self, language: Language, row: &UserRow) -> Html {
         let user = &row.user;
-        let labels = row
-            .tokens
-            .iter()
-            .map(|(token_type, serial)| TokenTypeLabel::new(token_type.name(), serial.as_str()));
+        let labels =
+            row.tokens.iter().map(|(token_type, is_app)| TokenTypeLabel::new(token_type.name(), *is_app));
         let methods: BTreeSet<String> = labels.map(|label| label.name(language).to_owned()).collect();
         html! {
             tr {

@@ -111,7 +111,6 @@ impl UserPage<'_> {
         if self.reason == DiagnosisReason::Ready { warning } else { format!("{explanation} {warning}") }
     }
 
-    #[expect(clippy::too_many_lines, reason = "a table of texts")]
     fn explanation(&self, reason: DiagnosisReason, language: Language) -> String {
         let multiple_tokens = self.tokens.len() > 1;
         let text = match reason {

@@ -218,7 +218,7 @@ fn to_user_tokens(rows: &[TokenRow], diagnosis: &Diagnosis) -> Vec<UserToken> {
             serial: token.serial.to_string(),
             address: token_url(token.serial.as_str()),
             description: token.description.clone(),
-            kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
+            kind: TokenTypeLabel::of(token),
             state: token.state,
             is_forbidden: found.is_some_and(|found| {
                 matches!(found.reason, DiagnosisReason::TokenForbidden | DiagnosisReason::OutOfScope)

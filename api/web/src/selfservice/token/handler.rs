@@ -11,6 +11,7 @@ use tessera_core::policy::catalogue::selfservice::{
     DELETE, DISABLE, ENABLE, RESET, SET_DESCRIPTION, SET_MOTP_PIN, UNASSIGN, VERIFY,
 };
 use tessera_core::record::{TokenType, token_info};
+use tessera_core::token::device::is_app;
 
 use super::view::{TokenCard, TokenPage};
 use crate::local_time;
@@ -39,6 +40,7 @@ impl PortalContext {
             serial: token.row.serial.to_string(),
             description: token.row.description.clone(),
             token_type: token.effective_type.name(),
+            is_app: is_app(token.row.serial.as_str(), &token.row.info.0),
             target: target.map(mask_address).unwrap_or_default(),
             state,
             last_used: token.row.last_success_at.map(|at| local_time::format_timestamp(call, at)),

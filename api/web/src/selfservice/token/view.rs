@@ -19,6 +19,7 @@ pub(crate) struct TokenCard {
     pub(crate) description: String,
     /// The API name of the token type that handles authentication.
     pub(crate) token_type: &'static str,
+    pub(crate) is_app: bool,
     /// The masked phone number or email address that receives codes.
     pub(crate) target: String,
     pub(crate) state: State,
@@ -30,7 +31,7 @@ pub(crate) struct TokenCard {
 
 impl TokenCard {
     pub(crate) fn kind(&self) -> TokenTypeLabel {
-        TokenTypeLabel::new(self.token_type, &self.serial)
+        TokenTypeLabel::new(self.token_type, self.is_app)
     }
 
     pub(crate) fn name(&self, language: Language) -> &str {

@@ -44,7 +44,9 @@ impl FileFormat {
         match detect_format(text.expose()).and_then(|format| Self::from_str(format.name(), false).ok()) {
             // Any text with two words per line is detected as `dpw`, so do not trust this result.
             Some(Self::Dpw) => {
-                bail!("failed to detect the file format; pass --format (dpw if these are daily passwords)")
+                bail!(
+                    "failed to detect the file format; pass --format (dpw if these are daily passwords, or oathcsv with --delimiter ' ' for serials and seeds)"
+                )
             }
             Some(format) => Ok(format),
             None => bail!(

@@ -52,7 +52,7 @@ impl LeaverFilter {
             cx.facts.now,
         );
         let problem = text!(error_cannot_tell_which_tokens);
-        period.map(|period| Some(Self::Unused(period))).ok_or_else(|| Refusal::Conflict(problem))
+        period.map(|period| Some(Self::Unused(period))).ok_or(Refusal::Conflict(problem))
     }
 
     /// Applies the part of the filter that needs no resolver.

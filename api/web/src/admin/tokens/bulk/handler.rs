@@ -9,6 +9,7 @@ use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::tokens::consequences::{Consequences, FindConsequences};
 use tessera_core::decision::Refusal;
+use tessera_core::state::StateRead as _;
 use tessera_core::user::Serial;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
@@ -18,8 +19,8 @@ use tracing::Instrument as _;
 use super::view::{BulkAction, CONFIRM_COUNT_THRESHOLD, Confirmation};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::tokens::actions;
 use crate::admin::tokens::search::Search;
+use crate::admin::tokens::{actions, shown_owners};
 use crate::layout::Section;
 
 /// Number of concurrent changes. The cluster batches them into one log entry.
@@ -35,6 +36,7 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     if serials.is_empty() {
         return Ok(see_other(&back));
     }
+    shown_owners::check(&call, &serials)?;
     let submitted = call.params.text("number").unwrap_or_default().trim().replace(['.', ','], "");
     let is_confirmed = serials.len() < CONFIRM_COUNT_THRESHOLD || submitted == serials.len().to_string();
     let unconfirmed =
@@ -45,6 +47,7 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
             action: asked,
             consequences: &consequences(&call, &serials).await?,
             serials: &serials,
+            shown_owners: &shown_owners::input(&call, &serials),
             search: all.then(|| ["q", "show"].map(|name| call.params.text(name).unwrap_or_default())),
             count_mismatch: action == "remove",
             undo_days: call.shared.node.configuration().settings.undo_days(),
@@ -57,6 +60,8 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
         let kept_disabled = consequences(&call, &serials).await?.kept_disabled;
         serials.retain(|serial| !kept_disabled.contains(&Serial::from(serial.as_str())));
     }
+    // The confirmation must not count a token that has been deleted since the list was shown.
+    serials.retain(|serial| call.shared.node.store().view().stored_token(&serial.as_str().into()).is_some());
     let count = serials.len();
     let (call, action) = (Arc::new(call), Arc::<str>::from(action));
     let redirect = Flash { action: &action, subject: "", count }.redirect_with_undo(&call, &back);

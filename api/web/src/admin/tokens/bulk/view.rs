@@ -43,6 +43,7 @@ pub(crate) struct Confirmation<'a> {
     pub(crate) action: BulkAction,
     pub(crate) consequences: &'a Consequences,
     pub(crate) serials: &'a [String],
+    pub(crate) shown_owners: &'a Html,
     /// The query and filter, if all search results are selected.
     pub(crate) search: Option<[&'a str; 2]>,
     pub(crate) count_mismatch: bool,
@@ -105,7 +106,7 @@ impl Confirmation<'_> {
                 (self.serials.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", "))
                 @if count > MAX_LISTED { " …" }
             }
-            (hidden_input("back", self.return_url))
+            (hidden_input("back", self.return_url)) (self.shown_owners)
             @match self.search {
                 Some([text, filter]) => { (hidden_input("all", "true")) (hidden_input("q", text)) (hidden_input("show", filter)) }
                 None => { @for serial in self.serials { (hidden_input("serial[]", serial)) } }

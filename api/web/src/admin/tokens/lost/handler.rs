@@ -20,7 +20,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::actions::invalid;
 use crate::admin::tokens::link_page::link_page;
-use crate::admin::tokens::row;
+use crate::admin::tokens::{row, shown_owners};
 use crate::components::Icon;
 use crate::components::form::form_problem;
 use crate::components::timestamp::format_absolute;
@@ -38,17 +38,23 @@ pub(crate) async fn page(call: &Call, shown: &[TokenRow], back: &str) -> Result<
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     ctx.require_permission(ACTION)?;
     let tokens = tokens_of_owners(call, shown).await?;
+    // One token stands for the owner, because a replacement adds to their tokens.
+    let first = Vec::from_iter(shown.first().map(|token| token.serial.as_str()));
     let mut problem = None;
     if call.params.has("action") {
-        match submit(call, &ctx, &tokens, back).await {
+        let submitted = async {
+            shown_owners::check(call, &first)?;
+            submit(call, &ctx, &tokens, back).await
+        };
+        match submitted.await {
             Ok(reply) => return Ok(reply),
-            Err(failure) => problem = Some(form_problem(&call, failure)?),
+            Err(failure) => problem = Some(form_problem(call, failure)?),
         }
     }
     let selected = if problem.is_some() { call.params.list("lost") } else { suggestion(shown, &tokens) };
     let method = |token| Method {
         token,
-        kind: kind(token),
+        kind: TokenTypeLabel::of(token),
         is_selected: selected.contains(&token.serial.to_string()),
     };
     let form = LostForm {
@@ -63,14 +69,11 @@ pub(crate) async fn page(call: &Call, shown: &[TokenRow], back: &str) -> Result<
         may_enroll: ctx.may_enroll(),
         has_public_url: call.shared.node.configuration().settings.selfservice_base_url().is_some(),
         opened_at: ctx.now,
+        shown_owner: &shown_owners::input(call, &first),
         back,
         csrf: &ctx.csrf,
     };
     Ok(ctx.page(title(ctx.language), &form.render(ctx.language), None))
-}
-
-fn kind(token: &TokenRow) -> TokenTypeLabel {
-    TokenTypeLabel::new(token.token_type, token.serial.as_str())
 }
 
 /// Returns the owners' tokens in all of the caller's realms, in the order in which they qualify for being replaced.
@@ -90,12 +93,12 @@ async fn tokens_of_owners(call: &Call, shown: &[TokenRow]) -> Result<Vec<TokenRo
     // The replacement inherits one token's realms and PIN, and passkeys have no PIN.
     tokens.sort_by_key(|token| {
         let is_elsewhere = shown.iter().all(|other| other.realms != token.realms);
-        let is_passkey = kind(token).icon == Icon::Fingerprint;
+        let is_passkey = TokenTypeLabel::of(token).icon == Icon::Fingerprint;
         (
             token.state == TokenState::Pending,
             is_elsewhere,
             is_passkey,
-            !kind(token).shows_codes,
+            !TokenTypeLabel::of(token).shows_codes,
             !token.active,
         )
     });
@@ -106,8 +109,10 @@ async fn tokens_of_owners(call: &Call, shown: &[TokenRow]) -> Result<Vec<TokenRo
 /// of an unknown kind is selected, because the lost phone would otherwise keep working.
 fn suggestion(shown: &[TokenRow], tokens: &[TokenRow]) -> Vec<String> {
     let fits_phone = |token: &&TokenRow| {
-        (matches!(kind(token).icon, Icon::Phone | Icon::Message | Icon::Fingerprint | Icon::Token)
-            || matches!(token.token_type, "remote" | "radius"))
+        (matches!(
+            TokenTypeLabel::of(token).icon,
+            Icon::Phone | Icon::Message | Icon::Fingerprint | Icon::Token
+        ) || matches!(token.token_type, "remote" | "radius"))
             && !token.is_lost()
             && token.state != TokenState::Pending
     };

@@ -34,6 +34,7 @@ pub(super) struct LostForm<'a> {
     pub(super) may_enroll: bool,
     pub(super) has_public_url: bool,
     pub(super) opened_at: UnixMillis,
+    pub(super) shown_owner: &'a Html,
     pub(super) back: &'a str,
     pub(super) csrf: &'a str,
 }
@@ -42,6 +43,7 @@ impl LostForm<'_> {
     pub(super) fn render(&self, language: Language) -> Html {
         let content = html! {
             (alert(self.problem.as_deref()))
+            (self.shown_owner)
             // With these, a repeated submission is recognized.
             (hidden_input("opened_at", &self.opened_at.0.to_string()))
             @for Method { token, .. } in self.methods.iter().filter(|method| method.token.state == TokenState::Pending) {
