@@ -433,6 +433,7 @@ mod tests {
             .filter(|name| {
                 ![
                     "challenge.rs",
+                    "device.rs",
                     "rule_types.rs",
                     "init.rs",
                     "phone",
