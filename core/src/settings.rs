@@ -8,7 +8,7 @@
 //! 1. Add a row to `settings/table.rs` with the key, the type, the default and the method that reads it, such as
 //!    `row("undo.retention_days", Number(0, 365), "7") => undo_days: u32;`. Add `.if_invalid(…)` if the default is
 //!    not the safe choice.
-//! 2. Add its English and German label in `api/web/src/admin/settings/catalogue/`.
+//! 2. Add its label in `api/web/src/admin/settings/catalogue/`.
 //! 3. Call `settings.undo_days()`. Validation, the form, the doctor and the generated reference follow from the row.
 
 pub mod branding;

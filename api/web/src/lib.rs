@@ -2,8 +2,7 @@
 //! applications (`sign_in`), and the other pages of OpenID Connect (`oidc`).
 //!
 //! `routes` lists all pages. A page's `handler` runs requests on the node and checks permissions. Its `view` is a pure
-//! function from data to HTML, built from `components`, with English and German text side by side so that neither can
-//! be missing.
+//! function from data to HTML, built from `components` and the messages of [`tessera_texts`].
 //!
 //! Styles are in `css/` and scripts in `js/`; `assets` bundles them. Every page works without scripts.
 //!

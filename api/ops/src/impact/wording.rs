@@ -1,4 +1,4 @@
-//! An impact in English and German.
+//! Puts an impact into words.
 
 use tessera_core::decide::impact::{Effect, Impact, Omission, Service, Uncertainty};
 use tessera_texts::{Language, msg, say};

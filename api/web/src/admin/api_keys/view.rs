@@ -10,7 +10,7 @@ use crate::components::{Form, Icon, Note, Timestamp, Tone, button, copyable_secr
 
 const PAGE: &str = "/manage/keys";
 
-/// Each scope with its English and German description.
+/// Each scope with its description.
 const SCOPES: [(&str, Label); 11] = [
     ("admin", msg::api_key_view_enroll_edit_and),
     ("system", msg::api_key_settings_policies_resolvers_realms),

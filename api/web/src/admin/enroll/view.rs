@@ -56,7 +56,7 @@ impl EnrollMethod {
         Self::Radius,
     ];
 
-    /// Returns the code, and the English and German name.
+    /// Returns the code, and the name.
     const fn names(self) -> (&'static str, Label) {
         match self {
             Self::App => ("totp", msg::common_authenticator_app),

@@ -10,7 +10,7 @@ use crate::admin::settings::view::Tab;
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::{field, hidden_input};
 
-/// Each placeholder with its English and German description.
+/// Each placeholder with its description.
 const PLACEHOLDERS: [(&str, Label); 11] = [
     ("link", msg::branding_enrollment_link_required),
     ("validity", msg::branding_time_until_link_expires),

@@ -27,7 +27,7 @@ impl BulkAction {
             .find(|action| action.names().0 == name)
     }
 
-    /// Returns the form value, and the English and German verbs.
+    /// Returns the form value and the verb.
     const fn names(self) -> (&'static str, Label) {
         match self {
             Self::Enable => ("enable", msg::common_enable),
