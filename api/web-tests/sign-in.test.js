@@ -173,7 +173,7 @@ test("an administrator whose first step is no longer valid starts over", async (
 });
 
 test("autofill is not restarted while the browser's dialog has the focus", async () => {
-  const { page } = await openPage(await createContext(browser));
+  const { page } = await openPage(await createContext(browser, { ages: true }));
   await page.clock.install();
   await page.addInitScript(() => {
     window.requests = [];

@@ -23,13 +23,13 @@ export function openBrowser({ dir, tls }, flags = /** @type {string[]} */ ([])) 
   });
 }
 
-/** Creates an isolated browser context. Pass session cookies to start signed in. */
-export async function createContext(browser, { cookies = [], ...options } = {}) {
+/** Creates an isolated browser context. Pass session cookies to start signed in, and `ages` if timers of `page.clock` must fire. */
+export async function createContext(browser, { cookies = [], ages = false, ...options } = {}) {
   const context = await browser.newContext({ locale: "en", viewport: { width: 1440, height: 900 }, ...options });
   context.setDefaultTimeout(TIMEOUT_MS);
   // A page that is older than two seconds asks for its node before it sends a form, and a click does not wait for that.
   // So that no test depends on its speed, pages age only through `agePage`.
-  await context.addInitScript(() => Object.assign(performance, { age: 0, now: () => performance.age }));
+  if (!ages) await context.addInitScript(() => Object.assign(performance, { age: 0, now: () => performance.age }));
   await context.addCookies(cookies);
   return context;
 }
