@@ -5,14 +5,14 @@
 //!
 //! # Adding a setting
 //!
-//! 1. Add a row to `settings/table.rs` with the key, the type, the default and the method that reads it, such as
-//!    `row("undo.retention_days", Number(0, 365), "7") => undo_days: u32;`. Add `.if_invalid(…)` if the default is
-//!    not the safe choice.
-//! 2. Add its label in `api/web/src/admin/settings/catalogue/`.
-//! 3. Call `settings.undo_days()`. Validation, the form, the doctor and the generated reference follow from the row.
+//! 1. Add a row to `settings/table.rs` with the key, the type, the default, the label and the method that reads it, such as
+//!    `row("undo.retention_days", Number(0, 365), "7").label(msg::setting_undo_days) => undo_days: u32;`. Add
+//!    `.if_invalid(…)` if the default is not the safe choice.
+//! 2. Call `settings.undo_days()`. Validation, the form, the doctor and the generated reference follow from the row.
 
 pub mod branding;
 mod duration;
+pub mod form;
 mod formats;
 pub(crate) mod leavers;
 pub mod masking;
@@ -34,7 +34,7 @@ pub use self::duration::{format_duration, parse_duration};
 pub(crate) use self::formats::base_url;
 pub use self::formats::{PATH_PROBLEM, has_path, parse_address};
 pub use self::spec::Spec;
-pub use self::table::TABLE;
+pub use self::table::all;
 pub use self::validate::{check, find, nearest_key, needs_plaintext};
 use self::value_type::FromSetting;
 pub use self::value_type::{OnWords, ValueType, is_off};
@@ -58,7 +58,7 @@ pub struct AuditRetention {
     pub rows: Option<u64>,
 }
 
-/// Typed access to the stored settings. Most methods are generated from [`TABLE`].
+/// Typed access to the stored settings. Most methods are generated from the table.
 #[derive(Clone, Debug)]
 pub struct Settings {
     /// The stored entries, and the defaults of the listed settings that are unset.
@@ -115,7 +115,7 @@ impl Default for Settings {
             first_resolver_realms: BTreeMap::new(),
             organizations: BTreeMap::new(),
         };
-        for spec in TABLE.iter().filter(|spec| spec.is_listed) {
+        for spec in all().filter(|spec| spec.is_listed) {
             let value = SettingValue::Plain(spec.default.into());
             let entry = SettingV1 { value, kind: Box::default(), description: Box::default() };
             settings.insert(spec.key.into(), Arc::new(entry));

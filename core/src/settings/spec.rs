@@ -1,5 +1,8 @@
 //! One row of the settings table, and what it makes of a stored value.
 
+use tessera_texts::Label;
+
+use super::form::Input;
 use super::value_type::ValueType;
 
 #[derive(Clone, Copy, Debug)]
@@ -17,6 +20,12 @@ pub struct Spec {
     /// Whether another value can delete data. Pruning and rollbacks leave such a setting alone.
     pub(crate) is_retention: bool,
     is_clamped: bool,
+    /// Empty if the form has no field for the setting.
+    pub name: Label,
+    pub help: Label,
+    pub input: Input,
+    /// Markdown for the manual.
+    pub details: &'static str,
 }
 
 pub(super) const fn row(key: &'static str, value_type: ValueType, default: &'static str) -> Spec {
@@ -29,10 +38,39 @@ pub(super) const fn row(key: &'static str, value_type: ValueType, default: &'sta
         safe: Some(default),
         is_retention: false,
         is_clamped: false,
+        name: Label::EMPTY,
+        help: Label::EMPTY,
+        input: match value_type {
+            ValueType::Switch(_) => Input::Switch,
+            ValueType::Secret => Input::Secret,
+            ValueType::Number(..)
+            | ValueType::Duration(..)
+            | ValueType::Format(..)
+            | ValueType::List(..)
+            | ValueType::Text
+            | ValueType::Unused => Input::Text,
+        },
+        details: "",
     }
 }
 
 impl Spec {
+    pub(super) const fn label(self, name: Label) -> Self {
+        Self { name, ..self }
+    }
+
+    pub(super) const fn help(self, help: Label) -> Self {
+        Self { help, ..self }
+    }
+
+    pub(super) const fn input(self, input: Input) -> Self {
+        Self { input, ..self }
+    }
+
+    pub(super) const fn details(self, details: &'static str) -> Self {
+        Self { details, ..self }
+    }
+
     pub(super) const fn listed(self) -> Self {
         Self { is_listed: true, ..self }
     }

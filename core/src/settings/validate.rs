@@ -1,7 +1,7 @@
 //! Looks up keys in the table, and validates their values.
 
 use super::organizations::organization_resolver;
-use super::table::{FIRST_RESOLVER, LOG_LEVEL, ORGANIZATION, TABLE, TYPE_PROMPT, TYPE_VALIDITY};
+use super::table::{FIRST_RESOLVER, LOG_LEVEL, ORGANIZATION, TYPE_PROMPT, TYPE_VALIDITY, all};
 use super::user_lookup::first_resolver_realm;
 use super::{DEFAULT_REALM, Spec, ValueType, stored_key};
 use crate::record::TokenType;
@@ -12,7 +12,7 @@ use crate::text::suggestion::nearest;
 #[must_use]
 pub fn find(key: &str) -> Option<&'static Spec> {
     let key = stored_key(key);
-    let row = |key: &str| TABLE.iter().find(|spec| spec.key == key);
+    let row = |key: &str| all().find(|spec| spec.key == key);
     row(key).or_else(|| row(family(key)?))
 }
 
@@ -36,7 +36,7 @@ fn family(key: &str) -> Option<&'static str> {
 /// Returns the known key that an unknown one most resembles, unless more than a third of it differs.
 #[must_use]
 pub fn nearest_key(key: &str) -> Option<&'static str> {
-    let known = TABLE.iter().map(|spec| spec.key).chain([DEFAULT_REALM, LOGO_KEY, ACCENT_KEY, BANNER_KEY]);
+    let known = all().map(|spec| spec.key).chain([DEFAULT_REALM, LOGO_KEY, ACCENT_KEY, BANNER_KEY]);
     nearest(stored_key(key), known)
 }
 
@@ -64,8 +64,8 @@ mod tests {
 
     #[test]
     fn rows_are_unique_and_their_values_are_in_normal_form() {
-        for spec in TABLE {
-            assert_eq!(TABLE.iter().filter(|other| other.key == spec.key).count(), 1, "{}", spec.key);
+        for spec in all() {
+            assert_eq!(all().filter(|other| other.key == spec.key).count(), 1, "{}", spec.key);
             for value in
                 [Some(spec.default), spec.safe, spec.alias.map(|alias| alias.1)].into_iter().flatten()
             {

@@ -1,7 +1,7 @@
 //! `/manage/settings`: cluster-wide settings.
 
-mod catalogue;
 pub(crate) mod handler;
+#[cfg(test)]
+mod reference;
 mod undo;
-mod value;
 pub(crate) mod view;

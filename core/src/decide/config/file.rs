@@ -18,7 +18,7 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
 use crate::record::IndexKey;
 use crate::secret::SecretText;
-use crate::settings::TABLE;
+use crate::settings;
 
 /// Returns the whole configuration, with secrets masked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -45,7 +45,8 @@ impl Request for ExportConfig {
 
 fn all_items(cx: &mut Context<'_>) -> Vec<(ItemId, Item)> {
     let keys = cx.view.index(&IndexKey::Configuration);
-    let listed = TABLE.iter().filter(|spec| spec.is_listed).map(|spec| ItemId::new(Kind::Setting, spec.key));
+    let listed =
+        settings::all().filter(|spec| spec.is_listed).map(|spec| ItemId::new(Kind::Setting, spec.key));
     let ids: BTreeSet<ItemId> =
         keys.iter().filter_map(ItemId::from_key).filter(|id| !id.is_internal()).chain(listed).collect();
     ids.into_iter().filter_map(|id| current(cx, &id).map(|item| (id, item))).collect()

@@ -2,7 +2,7 @@
 
 use tessera_core::decide::system::self_enrollment::SetSelfEnrollment;
 use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig};
-use tessera_core::settings::TABLE;
+use tessera_core::settings;
 
 use super::*;
 
@@ -32,7 +32,7 @@ fn each_operation_leads_back_to_a_new_cluster() {
     ];
     let operations: [fn(&mut TestState); 3] = [
         |state| {
-            for spec in TABLE {
+            for spec in settings::all() {
                 state.run(&DelConfig { key: Some(spec.key.to_owned()) }).unwrap();
             }
         },

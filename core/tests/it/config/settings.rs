@@ -9,7 +9,7 @@ use tessera_core::decide::system::doctor::CheckConfiguration;
 use tessera_core::decide::system::settings::{DelConfig, SetConfig};
 use tessera_core::record::{Key, Record, SettingV1, SettingValue};
 use tessera_core::secret::Purpose;
-use tessera_core::settings::{Settings, TABLE};
+use tessera_core::settings::{self, Settings};
 
 use super::typed_settings::{NONSENSE, typed_keys};
 use super::{apply, cluster, export, roll_back, set, setting};
@@ -133,7 +133,7 @@ fn other_spellings_keep_their_meaning() {
 #[test]
 fn a_form_of_empty_values_is_accepted_and_keeps_certificate_checks() {
     let mut state = cluster();
-    let entries: Vec<_> = TABLE.iter().map(|spec| (spec.key, "")).collect();
+    let entries: Vec<_> = settings::all().map(|spec| (spec.key, "")).collect();
     assert_eq!(state.run(&form(&entries)).unwrap().warnings, [""; 0]);
     let settings = Configuration::load(&state).settings;
     assert!(settings.verifies_remote_certificates());

@@ -1,13 +1,13 @@
 //! The settings whose values are validated. The tests of the CLI share this file.
 
-use tessera_core::settings::{TABLE, ValueType};
+use tessera_core::settings::{self, ValueType};
 
 /// Not even a regular expression.
 pub(crate) const NONSENSE: &str = "banana(";
 
 pub(crate) fn typed_keys() -> Vec<&'static str> {
     let is_text = |value_type| matches!(value_type, ValueType::Text | ValueType::Secret | ValueType::Unused);
-    let rows = TABLE.iter().filter(|spec| !is_text(spec.value_type) && !spec.key.contains('<'));
+    let rows = settings::all().filter(|spec| !is_text(spec.value_type) && !spec.key.contains('<'));
     let others = [
         "HmacChallengeValidityTime",
         "SMSChallengeValidityTime",

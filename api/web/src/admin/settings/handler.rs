@@ -9,13 +9,12 @@ use tessera_core::decide::system::settings::{ChangeSettings, ListSettings, Setti
 use tessera_core::decide::system::submission::Submission;
 use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
+use tessera_core::settings::form::{self, Group, Input};
 use tessera_core::settings::masking::{Syntax, secrets};
-use tessera_core::settings::{check, find, stored_key, stored_value};
+use tessera_core::settings::{Spec, check, find, stored_key, stored_value};
 use tessera_texts::msg;
 
-use super::catalogue::{self, Group, Input, SettingSpec, table};
 use super::undo::{SavedChange, UndoRecord};
-use super::value;
 use super::view::{CustomSetting, Row, SettingsPage, Tab};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::Editor;
@@ -79,7 +78,7 @@ fn edited_fields(call: &Call, problems: &mut Problems) -> Vec<SettingChange> {
             changes.push(SettingChange { key, expected: original, value: None });
             continue;
         }
-        let spec = catalogue::find(&key);
+        let spec = form::field(&key);
         let Some(input) = call.params.text(&format!("set:{key}")).map(normalize_newlines) else { continue };
         let value = match spec {
             Some(spec) if original.is_empty() => {
@@ -106,23 +105,20 @@ fn edited_fields(call: &Call, problems: &mut Problems) -> Vec<SettingChange> {
 
 /// Returns the effective value of a setting that has no stored text to show, because it is unset, encrypted
 /// (`Some(None)`) or empty.
-fn blank_value(spec: &SettingSpec, stored: Option<Option<&str>>) -> String {
+fn blank_value(spec: &Spec, stored: Option<Option<&str>>) -> String {
     let blank = stored.filter(|text| text.is_none_or(|text| text.trim().is_empty()));
-    blank.and_then(|text| spec.row.effective(text)).unwrap_or_else(|| spec.row.default.to_owned())
+    blank.and_then(|text| spec.effective(text)).unwrap_or_else(|| spec.default.to_owned())
 }
 
 /// Returns the new value if the field changed. An empty field restores the default, unless empty has a meaning of its
 /// own. An empty secret field keeps the stored secret.
-fn new_value(spec: &SettingSpec, original: &str, input: &str) -> Option<Option<String>> {
-    if input == value::field_value(spec, original) || (spec.input == Input::Secret && input.is_empty()) {
+fn new_value(spec: &Spec, original: &str, input: &str) -> Option<Option<String>> {
+    if input == spec.field_value(original) || (spec.input == Input::Secret && input.is_empty()) {
         return None;
     }
     // A listed setting never reads as unset, so undoing its removal would look like a concurrent change.
-    let default = spec.row.is_listed.then_some(spec.row.default);
-    Some(
-        if input.is_empty() && !value::stores_empty(spec.row) { default } else { Some(input) }
-            .map(str::to_owned),
-    )
+    let default = spec.is_listed.then_some(spec.default);
+    Some(if input.is_empty() && !spec.stores_empty() { default } else { Some(input) }.map(str::to_owned))
 }
 
 fn new_setting(call: &Call) -> (&str, &str) {
@@ -137,7 +133,7 @@ fn custom_setting_change(call: &Call) -> Result<Option<SettingChange>, &'static 
     match (key, value) {
         ("", "") => Ok(None),
         ("", _) => Err(language.say(msg::settings_enter_name)),
-        _ if is_taken || catalogue::find(key).is_some() => {
+        _ if is_taken || form::field(key).is_some() => {
             Err(language.say(msg::settings_setting_already_exists))
         }
         _ => Ok(Some(SettingChange {
@@ -169,9 +165,9 @@ fn record_change(call: &Call, change: &SettingChange) -> SavedChange {
     let SettingChange { key, expected: old_value, value } = change;
     let configuration = call.shared.node.configuration();
     let is_sealed = configuration.settings.entry(key).is_some() && configuration.settings.text(key).is_none();
-    let is_secret = is_sealed || catalogue::find(key).is_some_and(|spec| spec.input == Input::Secret);
+    let is_secret = is_sealed || form::field(key).is_some_and(|spec| spec.input == Input::Secret);
     // Where empty is a value of its own, an unset setting is recorded as its default.
-    let unset = find(key).filter(|row| value::stores_empty(row)).map_or("", |row| row.default);
+    let unset = find(key).filter(|row| row.stores_empty()).map_or("", |row| row.default);
     let old_value =
         if configuration.settings.entry(key).is_none() && old_value.is_empty() { unset } else { old_value };
     let after = value.as_deref().map(|value| stored_value(key, value).into_owned()).unwrap_or_default();
@@ -183,8 +179,8 @@ fn record_change(call: &Call, change: &SettingChange) -> SavedChange {
 fn undo(call: &Call) -> Vec<SettingChange> {
     let revert = |entry: SavedChange| {
         let (before, after) = entry.values?;
-        let was_set = !before.is_empty()
-            || find(&entry.key).is_some_and(|row| row.is_listed || value::stores_empty(row));
+        let was_set =
+            !before.is_empty() || find(&entry.key).is_some_and(|row| row.is_listed || row.stores_empty());
         Some(SettingChange { key: entry.key, expected: after, value: was_set.then_some(before) })
     };
     last_saved(call).into_iter().flat_map(|saved| saved.changes).filter_map(revert).collect()
@@ -208,8 +204,7 @@ async fn render_page(
 ) -> Result<Reply, Failure> {
     let language = ctx.language;
     let stored = call.run_as_action("system/getConfig", ListSettings).await?;
-    let groups: Vec<(&'static Group, Vec<Row>)> = table::GROUPS
-        .iter()
+    let groups: Vec<(&'static Group, Vec<Row>)> = form::groups()
         .map(|group| (group, group.settings.iter().map(|spec| row(spec, &stored, problems)).collect()))
         .collect();
     let is_listed = |key: &str| groups.iter().flat_map(|(_, rows)| rows).any(|row| row.key == key);
@@ -244,7 +239,7 @@ async fn render_page(
     Ok(ctx.page(Tab::Settings.name(language), &page.render(language), notice))
 }
 
-fn row(spec: &'static SettingSpec, listed: &[StoredSetting], problems: &Problems) -> Row {
+fn row(spec: &'static Spec, listed: &[StoredSetting], problems: &Problems) -> Row {
     // If stored keys differ only in case, the server prefers the lowercase key, followed by the uppercase key.
     let rank = |entry: &&StoredSetting| {
         let prefix = entry.key.split("Challenge").next().unwrap_or_default();
@@ -255,8 +250,8 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], problems: &Problems
     let original = stored.and_then(|entry| entry.value.clone()).unwrap_or_default();
     let has_secret = stored.is_some_and(|entry| entry.value.is_none());
     let blank = blank_value(spec, stored.map(|entry| entry.value.as_deref()));
-    let before = value::field_value(spec, if original.is_empty() { &blank } else { &original });
-    let default = value::field_value(spec, spec.row.default);
+    let before = spec.field_value(if original.is_empty() { &blank } else { &original });
+    let default = spec.field_value(spec.default);
     // A new cluster derives its issuer name from its host name.
     let has_default = spec.key != "site_name";
     Row {
@@ -294,7 +289,7 @@ mod tests {
     }
 
     fn row_for(key: &str, entries: &[(&str, &str)]) -> Row {
-        row(catalogue::find(key).unwrap(), &stored_settings(entries), &Problems::default())
+        row(form::field(key).unwrap(), &stored_settings(entries), &Problems::default())
     }
 
     #[test]
@@ -333,7 +328,7 @@ mod tests {
 
     #[test]
     fn saves_only_edited_fields() {
-        let change = |key: &str, seen: &str, sent: &str| new_value(catalogue::find(key).unwrap(), seen, sent);
+        let change = |key: &str, seen: &str, sent: &str| new_value(form::field(key).unwrap(), seen, sent);
         let text = |text: &str| Some(Some(text.to_owned()));
         assert_eq!(change("DefaultOtpLen", "6", "6"), None);
         assert_eq!(change("DefaultOtpLen", "", "6"), None);

@@ -9,12 +9,12 @@ use percent_encoding::percent_decode_str;
 use tessera_api_http::call::Call;
 use tessera_core::configuration::Configuration;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
+use tessera_core::settings::form;
 use tessera_core::settings::organizations::organization_resolver;
 use tessera_core::settings::{check, stored_key};
 use tessera_texts::{Language, say};
 
 use super::view::{render_undo, saved_message};
-use super::{catalogue, value};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
 
@@ -84,13 +84,13 @@ impl UndoRecord {
 
     pub(crate) fn describe_change(&self, language: Language) -> String {
         let change = |step: &'_ SavedChange| {
-            let Some(spec) = catalogue::find(&step.key) else {
+            let Some(spec) = form::field(&step.key) else {
                 return (step.key.clone(), step.values.clone());
             };
-            let description = |text: &str| spec.display_value(language, &value::field_value(spec, text));
+            let description = |text: &str| spec.display_value(language, &spec.field_value(text));
             let values =
                 step.values.as_ref().map(|(before, after)| (description(before), description(after)));
-            (spec.name(language).to_owned(), values)
+            (language.say(spec.name).to_owned(), values)
         };
         let changes: Vec<_> = self.changes.iter().map(change).collect();
         let changes: Vec<_> = changes.iter().map(|(name, values)| (name.as_str(), values.clone())).collect();

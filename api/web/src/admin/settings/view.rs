@@ -3,11 +3,11 @@
 use maud::{Html, html};
 use tessera_core::decide::system::doctor::settings::{public_url_path, unreadable};
 use tessera_core::decision::Refusal;
-use tessera_core::settings::{ValueType, find, has_path, nearest_key, needs_plaintext};
+use tessera_core::settings::form::{self, Group, Input};
+use tessera_core::settings::{Spec, ValueType, find, has_path, nearest_key, needs_plaintext};
 use tessera_core::time::time_zone::Zone;
 use tessera_texts::{Language, msg, say};
 
-use super::catalogue::{self, Group, Input, SettingSpec};
 use crate::admin::forms::{Control, Editor, Field};
 use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
@@ -69,7 +69,7 @@ impl Tab {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
-    pub(crate) spec: &'static SettingSpec,
+    pub(crate) spec: &'static Spec,
     pub(crate) key: String,
     /// The stored value; empty if unset or secret.
     pub(crate) original_value: String,
@@ -152,7 +152,7 @@ impl SettingsPage<'_> {
         }
         let links = html! {
             @for key in &problems {
-                a href={ "#" (url_encode(key)) } { (catalogue::find(key).map_or(*key, |spec| spec.name(language))) }
+                a href={ "#" (url_encode(key)) } { (form::field(key).map_or(*key, |spec| language.say(spec.name))) }
             }
             @if self.new_setting_error.is_some() { a href="#new" { (language.say(msg::settings_new_setting)) } }
         };
@@ -189,7 +189,7 @@ impl SettingsPage<'_> {
                 ul.card.lines.hits {
                     @for key in hits {
                         li {
-                            a href={ "#" (url_encode(key)) } { (catalogue::find(key).map_or(key, |spec| spec.name(language))) }
+                            a href={ "#" (url_encode(key)) } { (form::field(key).map_or(key, |spec| language.say(spec.name))) }
                             " " span.code.soft { (key) }
                             @if let Some(row) = self.rows().find(|row| row.key == key && row.spec.input != Input::Secret) {
                                 span.soft.value { (row.spec.display_value(language, &row.value)) }
@@ -204,7 +204,7 @@ impl SettingsPage<'_> {
     fn table_of_contents(&self, language: Language) -> Html {
         html! {
             nav.contents aria-label=(language.say(msg::settings_on_page)) {
-                @for (group, _) in self.groups { a href={ "#" (group.id) } { (group.name(language)) } }
+                @for (group, _) in self.groups { a href={ "#" (group.id) } { (language.say(group.name)) } }
                 a href="#others" { (language.say(msg::settings_other_settings)) }
             }
         }
@@ -215,8 +215,8 @@ impl SettingsPage<'_> {
             fieldset disabled[!self.may_write] {
                 @for (group, rows) in self.groups {
                     section #(group.id) {
-                        h2 { (group.name(language)) }
-                        @if !group.description(language).is_empty() { p.soft { (group.description(language)) } }
+                        h2 { (language.say(group.name)) }
+                        @if !language.say(group.description).is_empty() { p.soft { (language.say(group.description)) } }
                         @if group.id == "time" {
                             p.soft { (say!(language, settings_current_time_in_zone, local_time = self.local_time)) }
                         }
@@ -264,7 +264,8 @@ impl SettingsPage<'_> {
 }
 
 fn searchable_text(row: &Row) -> String {
-    let texts = Language::ALL.map(|language| [row.spec.name(language), row.spec.help(language)].join(" "));
+    let texts =
+        Language::ALL.map(|language| [language.say(row.spec.name), language.say(row.spec.help)].join(" "));
     format!("{} {}", row.key, texts.join(" ")).to_lowercase()
 }
 
@@ -305,12 +306,12 @@ impl Row {
     fn render(&self, editor: &Editor) -> Html {
         let language = editor.language;
         let (spec, name) = (self.spec, field_name(&self.key));
-        let help = spec.help(language);
+        let help = language.say(spec.help);
         let default = spec.display_value(language, &self.default);
         html! {
             div.setting.changed[self.is_changed] id=(self.key) {
                 div {
-                    label for=(name) { (spec.name(language)) } " " span.code.soft { (self.key) }
+                    label for=(name) { (language.say(spec.name)) } " " span.code.soft { (self.key) }
                     @if !help.is_empty() { p.soft id={ (name) "-help" } { (help) } }
                     (stored_value_warning(language, &self.key, (!self.has_secret).then_some(&self.original_value)))
                     @if let Some(problem) = &self.problem { p.problem id={ (name) "-problem" } { (problem) } }
@@ -344,7 +345,7 @@ impl Row {
             // A checkbox could not show an invalid value.
             Input::Switch if matches!(self.value.as_str(), "True" | "False") => Control::Checkbox,
             Input::Switch | Input::Choice(_) | Input::Language => Control::Choice(options.collect()),
-            Input::Text if matches!(self.spec.row.value_type, ValueType::Number(0.., _)) => Control::Number,
+            Input::Text if matches!(self.spec.value_type, ValueType::Number(0.., _)) => Control::Number,
             Input::Text | Input::Networks | Input::Zone => Control::Text,
             Input::Secret => Control::Secret,
             Input::Lines => Control::Lines,
@@ -354,7 +355,7 @@ impl Row {
             suggestions: if self.spec.input == Input::Zone { "zones" } else { "" },
             ..Field::new(name, language.say(msg::settings_on), control)
                 .value(&self.value)
-                .help(self.spec.help(language))
+                .help(language.say(self.spec.help))
         }
     }
 }

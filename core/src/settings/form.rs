@@ -1,26 +1,16 @@
-//! The labels of the settings in `core`'s table.
+//! How the settings page shows the rows of the table.
 
-mod authentication;
-mod challenges;
-mod integrations;
-mod linotp_compat;
-mod protection;
-#[cfg(test)]
-mod reference;
-mod security;
-mod system;
-pub(crate) mod table;
-mod token_lifecycle;
-mod tokens;
-
-use tessera_core::settings::{Spec, TABLE, ValueType};
 use tessera_texts::{Label, Language, msg, say};
 
-use self::table::GROUPS;
+use super::table::GROUPS;
+use super::{Spec, ValueType, format_duration};
+
+/// The key suffix shared by all challenge lifetime settings.
+const VALIDITY_SUFFIX: &str = "ChallengeValidityTime";
 
 /// The form control of a setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Input {
+pub enum Input {
     Switch,
     Text,
     /// Comma-separated IP addresses and networks.
@@ -35,55 +25,64 @@ pub(crate) enum Input {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct SettingSpec {
-    pub(crate) key: &'static str,
-    pub(crate) row: &'static Spec,
-    pub(crate) input: Input,
-    names: Label,
-    help: Label,
-    /// Further Markdown text for the manual's reference page; may be empty. The form does not show it.
-    #[cfg_attr(not(test), expect(dead_code, reason = "a test generates the reference"))]
-    details: &'static str,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Group {
+pub struct Group {
     /// The section's anchor on the page.
-    pub(crate) id: &'static str,
-    pub(crate) settings: &'static [SettingSpec],
-    names: Label,
-    description: Label,
+    pub id: &'static str,
+    pub name: Label,
+    pub description: Label,
+    pub settings: &'static [Spec],
 }
 
-/// The key suffix shared by all challenge lifetime settings.
-const VALIDITY_SUFFIX: &str = "ChallengeValidityTime";
+/// Returns the groups that have fields.
+pub fn groups() -> impl Iterator<Item = &'static Group> {
+    GROUPS.iter().filter(|group| group.name != Label::EMPTY)
+}
 
-impl SettingSpec {
-    const fn input(self, input: Input) -> Self {
-        Self { input, ..self }
+/// Returns the setting whose field edits `key`.
+#[must_use]
+pub fn field(key: &str) -> Option<&'static Spec> {
+    groups().flat_map(|group| group.settings).find(|spec| spec.matches_key(key))
+}
+
+impl Spec {
+    /// Formats a value that is in its normal form.
+    #[must_use]
+    pub fn format_value(&self, value: &str) -> String {
+        match (self.value_type, value.parse()) {
+            (ValueType::Duration(..), Ok(seconds)) => format_duration(seconds),
+            (ValueType::Secret, _) => String::new(),
+            _ => value.replace("\r\n", "\n"),
+        }
     }
 
-    const fn details(self, details: &'static str) -> Self {
-        Self { details, ..self }
+    /// Returns true if an empty value means something other than the default, so that it has to be stored.
+    #[must_use]
+    pub fn stores_empty(&self) -> bool {
+        self.parse("").is_some_and(|meaning| meaning != self.default)
     }
 
-    pub(crate) const fn name(&self, language: Language) -> &'static str {
-        language.say(self.names)
-    }
-
-    pub(crate) const fn help(&self, language: Language) -> &'static str {
-        language.say(self.help)
+    /// Returns what the field shows for a stored value. An invalid value is shown as it is.
+    #[must_use]
+    pub fn field_value(&self, stored: &str) -> String {
+        let Some(value) = self.parse(stored) else { return stored.trim().to_owned() };
+        let option = self
+            .options(Language::default())
+            .into_iter()
+            .find(|(option, _)| option.eq_ignore_ascii_case(&value));
+        self.format_value(option.map_or(&value, |(option, _)| option))
     }
 
     /// Returns true if `key` names this setting. In challenge lifetime keys, the token type is case-insensitive.
-    pub(crate) fn matches_key(&self, key: &str) -> bool {
+    #[must_use]
+    pub fn matches_key(&self, key: &str) -> bool {
         key == self.key
             || (self.key.ends_with(VALIDITY_SUFFIX)
                 && key.ends_with(VALIDITY_SUFFIX)
                 && key.eq_ignore_ascii_case(self.key))
     }
 
-    pub(crate) fn display_value(&self, language: Language, value: &str) -> String {
+    #[must_use]
+    pub fn display_value(&self, language: Language, value: &str) -> String {
         match self.options(language).into_iter().find(|(code, _)| *code == value) {
             Some((_, label)) => label,
             None if value.is_empty() => language.say(msg::common_empty),
@@ -92,7 +91,8 @@ impl SettingSpec {
         .to_owned()
     }
 
-    pub(crate) fn options(&self, language: Language) -> Vec<(&'static str, &'static str)> {
+    #[must_use]
+    pub fn options(&self, language: Language) -> Vec<(&'static str, &'static str)> {
         let options = match self.input {
             Input::Switch => &[("True", msg::common_on), ("False", msg::common_off)],
             Input::Choice(options) => options,
@@ -103,8 +103,9 @@ impl SettingSpec {
     }
 
     /// Returns the error message for an invalid value.
-    pub(crate) fn validation_message(&self, language: Language) -> String {
-        match (self.input, self.row.value_type) {
+    #[must_use]
+    pub fn validation_message(&self, language: Language) -> String {
+        match (self.input, self.value_type) {
             (_, ValueType::Number(min @ 0.., max)) if max >= u32::MAX.into() => {
                 say!(language, setting_enter_whole_number_at, min)
             }
@@ -121,45 +122,6 @@ impl SettingSpec {
         }
     }
 }
-
-impl Group {
-    pub(crate) const fn name(&self, language: Language) -> &'static str {
-        language.say(self.names)
-    }
-
-    pub(crate) const fn description(&self, language: Language) -> &'static str {
-        language.say(self.description)
-    }
-}
-
-pub(crate) fn find(key: &str) -> Option<&'static SettingSpec> {
-    GROUPS.iter().flat_map(|group| group.settings).find(|spec| spec.matches_key(key))
-}
-
-/// Labels a row of the table. A constant with an unknown key fails to compile.
-#[expect(clippy::indexing_slicing, reason = "evaluated at compile time")]
-const fn setting(key: &'static str, names: Label, help: Label) -> SettingSpec {
-    let mut index = 0;
-    while !TABLE[index].key.eq_ignore_ascii_case(key) {
-        index += 1;
-    }
-    let row = &TABLE[index];
-    let input = if matches!(row.value_type, ValueType::Switch(_)) {
-        Input::Switch
-    } else if matches!(row.value_type, ValueType::Secret) {
-        Input::Secret
-    } else {
-        Input::Text
-    };
-    SettingSpec { key: row.key, row, input, names, help, details: "" }
-}
-
-const HASHES: Input = Input::Choice(&[
-    ("sha1", msg::setting_sha_1_works_with),
-    ("sha256", msg::setting_sha_256),
-    ("sha512", msg::setting_sha_512),
-]);
-const PIN_CHECK: Input = Input::Choice(&[("0", msg::setting_on_remote_server), ("1", msg::setting_locally)]);
 
 #[cfg(test)]
 mod tests {
@@ -221,13 +183,13 @@ mod tests {
     #[test]
     fn covers_all_linotp_dialog_settings() {
         for key in LINOTP_DIALOG_KEYS {
-            assert!(find(key).is_some(), "{key}");
+            assert!(field(key).is_some(), "{key}");
         }
     }
 
     #[test]
     fn settings_are_unique() {
-        let all: Vec<&SettingSpec> = GROUPS.iter().flat_map(|group| group.settings).collect();
+        let all: Vec<&Spec> = groups().flat_map(|group| group.settings).collect();
         for spec in &all {
             assert_eq!(all.iter().filter(|other| other.matches_key(spec.key)).count(), 1, "{}", spec.key);
         }
@@ -241,7 +203,25 @@ mod tests {
             ("smschallengevaliditytime", false),
             ("defaultotplen", false),
         ] {
-            assert_eq!(find(key).is_some(), expected, "{key}");
+            assert_eq!(field(key).is_some(), expected, "{key}");
+        }
+    }
+
+    #[test]
+    fn normalizes_stored_values() {
+        for (key, stored, expected) in [
+            ("user_lookup_cache.expiration", "64800", "18h"),
+            ("user_lookup_cache.expiration", "P1DT3H4M5S", "1d 3h 4m 5s"),
+            ("user_lookup_cache.expiration", "soon", "soon"),
+            ("autopilot.remove_dead_after", "0", "0"),
+            ("AutoResync", "yes", "True"),
+            ("splitAtSign", "yes", "yes"),
+            ("splitAtSign", "TRUE", "True"),
+            ("token.last_access", "true", "True"),
+            ("token.last_access", "%Y", "%Y"),
+            ("yubico.secret", "hidden", ""),
+        ] {
+            assert_eq!(field(key).unwrap().field_value(stored), expected, "{key} {stored}");
         }
     }
 }

@@ -1,15 +1,12 @@
 //! Generates the manual's reference page for settings.
 
-use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, HIDE_CHECKLIST_KEY, LOGO_KEY};
-use tessera_core::settings::{OnWords, Spec, TABLE, ValueType, find, stored_value};
+use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY};
+use tessera_core::settings::form::{self, Input};
+use tessera_core::settings::{OnWords, Spec, ValueType, all, stored_value};
 use tessera_texts::Language;
 
-use super::table::GROUPS;
-use super::{Input, SettingSpec};
-use crate::admin::settings::value::format_value;
-
 const HEADER: &str = "\
-<!-- Generated from core/src/settings/table.rs and api/web/src/admin/settings/catalogue. Do not edit; see CONTRIBUTING.md. -->
+<!-- Generated from core/src/settings/table.rs. Do not edit; see CONTRIBUTING.md. -->
 # Cluster settings
 
 All nodes share these settings, and changes apply immediately. Use the admin UI or `tessera config set KEY VALUE`.
@@ -29,7 +26,7 @@ items, and some limits use the nearest valid number. `tessera doctor` names the 
 unchanged and restored by a rollback, but another cluster rejects it.
 ";
 
-/// Settings that are not in the catalogue, because they are rarely used or edited on other pages.
+/// Settings that have no row in the table.
 const OTHER_SETTINGS: &[(&str, &str)] = &[
     ("DefaultRealm", "The realm for logins that specify none. Set it with `tessera realm default`."),
     (
@@ -48,35 +45,11 @@ const OTHER_SETTINGS: &[(&str, &str)] = &[
         "A subject template of up to 200 characters. `EMAIL` is `invitation`, `reminder` or `notice`.",
     ),
     ("branding.EMAIL.body", "A body template of up to 5,000 characters. Set it with `tessera config mail`."),
-    (HIDE_CHECKLIST_KEY, "`True` hides the dashboard's setup checklist."),
-    (
-        "<TYPE>_CHALLENGE_PROMPT",
-        "Replaces the challenge prompt of one token type, as in `PUSH_CHALLENGE_PROMPT`.",
-    ),
-    (
-        "prefer_first_resolver.<realm>",
-        "`True` makes a user of that realm belong only to the [first resolver](policy-matching.md#resolver-order) with their login.",
-    ),
-    (
-        "resolver_organization.<resolver>",
-        "The [organization](login-rules.md#organizations) whose users the resolver holds. Within one, a login means one person.",
-    ),
-    ("<Type>ChallengeValidityTime", "The challenge lifetime of any other token type, in seconds."),
-    ("OcraDefaultSuite", "The suite of new `ocra2` tokens."),
-    ("QrOcraDefaultSuite", "The suite of `ocra2` tokens that are enrolled by QR code."),
-    ("OcraMaxChallengeRequests", "Wrong answers after which the activation of an `ocra2` token starts over."),
-    ("ocra2.max_check_challenge_retry", "The default of an `ocra2` token's `max_check_challenge_retry`."),
-    ("ocra.timeWindow", "The clock drift that time-based `ocra2` tokens may have, in seconds."),
-    ("mobile_app_protocol_id", "The URL scheme in the QR codes for LinOTP's app."),
-    ("linotpPolicy.pin_c", "The characters that PIN policies count as letters."),
-    ("linotpPolicy.pin_n", "The characters that PIN policies count as digits."),
-    ("linotpPolicy.pin_s", "The characters that PIN policies count as special characters."),
-    ("log_level", "The log level of all nodes. `log_level.TARGET` applies to one log target."),
 ];
 
 fn type_and_values(row: &Spec) -> String {
     let display = |value: &str| match row.value_type.parse(value).filter(|value| !value.is_empty()) {
-        Some(value) => format!("`{}`", format_value(row, &value)),
+        Some(value) => format!("`{}`", row.format_value(&value)),
         None => "none".to_owned(),
     };
     let default = display(row.default);
@@ -102,9 +75,9 @@ fn sentence(text: &str) -> String {
     text.replace('<', "\\<").replace('*', "\\*") + end
 }
 
-fn section(spec: &SettingSpec) -> String {
-    let description = format!("{} {}", sentence(spec.help(Language::En)), spec.details);
-    let text = format!("**{}** {}", sentence(spec.name(Language::En)), description.trim());
+fn section(spec: &Spec) -> String {
+    let description = format!("{} {}", sentence(Language::En.say(spec.help)), spec.details.trim());
+    let text = format!("**{}** {}", sentence(Language::En.say(spec.name)), description.trim());
     let options = spec
         .options(Language::En)
         .into_iter()
@@ -121,7 +94,7 @@ fn section(spec: &SettingSpec) -> String {
         "### `{}`\n\n{}\n\n{}\n{}",
         spec.key,
         text.trim_end(),
-        type_and_values(spec.row),
+        type_and_values(spec),
         options.concat()
     );
     format!("{}\n", section.trim_end())
@@ -129,17 +102,17 @@ fn section(spec: &SettingSpec) -> String {
 
 #[test]
 fn every_setting_is_described() {
-    for Spec { key, .. } in TABLE {
-        assert!(super::find(key).is_some() || OTHER_SETTINGS.iter().any(|(other, _)| other == key), "{key}");
+    for spec in all() {
+        assert!(form::field(spec.key).is_some() || !spec.details.is_empty(), "{}", spec.key);
     }
 }
 
 #[test]
 fn settings_reference_is_current() {
     let mut blocks = vec![HEADER.to_owned()];
-    for group in GROUPS {
-        blocks.push(format!("## {}\n", group.name(Language::En)));
-        let description = sentence(group.description(Language::En));
+    for group in form::groups() {
+        blocks.push(format!("## {}\n", Language::En.say(group.name)));
+        let description = sentence(Language::En.say(group.description));
         if !description.is_empty() {
             blocks.push(format!("{description}\n"));
         }
@@ -148,7 +121,9 @@ fn settings_reference_is_current() {
     blocks.push("## Branding and other settings\n".to_owned());
     for (key, text) in OTHER_SETTINGS {
         blocks.push(format!("### `{key}`\n\n{text}\n"));
-        blocks.extend(find(key).map(|row| type_and_values(row) + "\n"));
+    }
+    for spec in all().filter(|spec| form::field(spec.key).is_none()) {
+        blocks.push(format!("### `{}`\n\n{}\n\n{}\n", spec.key, spec.details.trim(), type_and_values(spec)));
     }
     let page = blocks.join("\n");
     expect_test::expect_file![concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/settings.md")]
