@@ -111,6 +111,8 @@ impl Call {
             "the route table declares a different permission: {}",
             self.caller.action
         );
+        // The request may wait for another server, which may wait for its user.
+        self.extend_timeout(self.shared.node.configuration().policies.longest_forward_timeout());
         let renamed =
             action.map(|action| Box::new(Caller { action: action.to_owned(), ..self.caller.clone() }));
         let caller = renamed.as_deref().unwrap_or(&self.caller);

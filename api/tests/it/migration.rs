@@ -104,3 +104,27 @@ async fn next_otp_works_after_the_old_server_timed_out() {
         assert_eq!(log_in(&server, "alice", counter).await, counter == 2);
     }
 }
+
+mod long {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "long: the other server takes 45 seconds"]
+    async fn forwarded_login_outlasts_the_http_timeout() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let old = axum::Router::new().fallback(async || {
+            tokio::time::sleep(Duration::from_secs(45)).await;
+            json!({ "result": { "status": true, "value": true } }).to_string()
+        });
+        tokio::spawn(axum::serve(listener, old).into_future());
+        let server = Server::start().await;
+        let admin = server.admin_with_realm().await;
+        let action = format!("forward_server=http://{address}/, forward_timeout=60");
+        let policy = json!([{ "name": "old", "scope": "authentication", "action": action, "realm": "*", "active": true }]);
+        assert_eq!(upload(&admin, "policies", &policy).await.value()[0]["error"], Value::Null);
+        assert!(log_in(&server, "alice", 0).await);
+    }
+}

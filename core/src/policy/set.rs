@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use tessera_texts::{Text, text};
 
 use super::action_syntax::{ActionMap, ActionParseError};
+use super::catalogue::authentication::FORWARD_TIMEOUT;
 use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
 use super::catalogue::{self, Action};
 use super::condition::client::{ClientCondition, InvalidClient};
@@ -388,6 +390,17 @@ impl PolicySet {
     #[must_use]
     pub fn may_set(&self, scope: Scope, action: &str) -> bool {
         !self.candidates(scope, Some(action)).is_empty()
+    }
+
+    /// Returns the longest `forward_timeout` that any login can have.
+    #[must_use]
+    pub fn longest_forward_timeout(&self) -> Duration {
+        if !self.may_set(FORWARD_TIMEOUT.scope, FORWARD_TIMEOUT.name) {
+            return Duration::ZERO;
+        }
+        let seconds =
+            self.active().filter_map(|policy| policy.explicit_value(&FORWARD_TIMEOUT)?.try_into().ok());
+        Duration::from_secs(seconds.max().unwrap_or(0))
     }
 
     /// Returns true if any active policy restricts administrators.

@@ -89,8 +89,8 @@ actions! { DEFINITIONS in Authentication;
     /// waits only 1.5 seconds if every server has timed out three times in a row and none has been slow before. The
     /// same goes for the servers of `remote` and `radius` tokens.
     ///
-    /// A whole HTTP request is limited to four times `commit_timeout_ms`, or 20 seconds by default.
-    FORWARD_TIMEOUT: i64 = "forward_timeout", Range(1, 15);
+    /// If the other server waits for a push to be approved, use 60 seconds.
+    FORWARD_TIMEOUT: i64 = "forward_timeout", Range(1, 60);
     /// The URL that receives responses from OCRA2 apps. Add more URLs as `qrtanurl.<id>`.
     ///
     /// # Details

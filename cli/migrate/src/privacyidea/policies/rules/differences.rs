@@ -8,8 +8,6 @@ use crate::privacyidea::policies::old_server::Version;
 use crate::privacyidea::token_types::{policy_type, tessera_type};
 use crate::report::{Direction, Entry, Logins};
 
-const FORWARD_TIMEOUT_MAX: u32 = 15;
-
 /// The old server applied these restrictions to the last token of a challenge, instead of the one that answers.
 const SHARED_CHALLENGE: &str = "a challenge no longer fails because it includes a token that is not allowed";
 
@@ -148,11 +146,6 @@ impl Translator<'_> {
         }
         if old.version == Version::Before3_14 && self.uses(&["push_require_presence"]) > 0 {
             announce("a login that requires presence does not wait", Direction::MayReject, &types);
-        }
-        if value.parse::<u32>().is_ok_and(|seconds| seconds > FORWARD_TIMEOUT_MAX) {
-            let reason = format!("a forwarded login waits {FORWARD_TIMEOUT_MAX} seconds at most");
-            let logins = Logins { only_side_by_side: true, ..policy.logins_with(&types) };
-            policy.announce(entry, &reason, Direction::MayReject, logins);
         }
     }
 
