@@ -113,3 +113,14 @@ test("the cluster page reports loss of quorum", async () => {
   await page.goto(`${survivor.http}/manage/cluster`);
   await admin.expectText("Tolerates 1 failure");
 });
+
+test("a sign-out without a quorum does not pass for one", async () => {
+  const { page } = await openPage(await createContext(browser, { cookies: cluster.cookies }));
+  const admin = new Administrator(page);
+  const [survivor, ...dead] = cluster.nodes;
+  await page.goto(`${survivor.http}/manage/cluster`);
+  for (const node of dead) await cluster.kill(node);
+  await admin.press("Sign out");
+  await admin.expectText("You may still be signed in");
+  await Promise.all(dead.map((node) => cluster.restart(node)));
+});

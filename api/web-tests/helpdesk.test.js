@@ -189,3 +189,13 @@ test("a user's page says which applications reject them", async () => {
   assert.match(await page.getByRole("listitem").filter({ hasText: "ssh" }).innerText(), /Rejected/);
   assert.deepEqual(errors, []);
 });
+
+test("a bulk change that is refused for some tokens says how many it changed", async () => {
+  await cluster.call("/admin/remove", { serial: "*" });
+  for (const serial of ["G1", "G2", "G3"]) await fixtures.enroll("hmac", serial, "alice");
+  await cluster.call("/admin/disable", { serial: "G*" });
+  await fixtures.setPolicy("limit", "enrollment", "tokencount=1");
+  await startBulkAction("Enable");
+  await admin.expectText("Only 1 of 3 tokens were changed");
+  assert.equal((await enabledSerials()).length, 1);
+});

@@ -1489,6 +1489,8 @@ error_deleted_or_setup_started = Sie wurde gelöscht, oder ihre Einrichtung wurd
 error_not_found = Nicht gefunden
 error_service_did_not_respond = Der Dienst hat nicht rechtzeitig geantwortet
 error_change_may_still_been = Ihre Änderung wurde möglicherweise trotzdem ausgeführt. Prüfen Sie das, bevor Sie es erneut versuchen.
+error_still_signed_in = Sie sind möglicherweise noch angemeldet
+error_sign_out_again = Der Dienst hat die Abmeldung nicht bestätigt. Gehen Sie zurück und melden Sie sich gleich noch einmal ab. Löschen Sie die Cookies des Browsers, bevor Sie einen gemeinsam genutzten Computer verlassen.
 error_server_busy = Der Server ist ausgelastet
 error_try_again_in_few_seconds = Versuchen Sie es in einigen Sekunden erneut.
 error_internal_error = Interner Fehler
@@ -3867,6 +3869,7 @@ token_phone_approval = Bestätigung am Handy
 token_more_than_max_tokens = Mehr als { $max_tokens } Token passen; schränken Sie die Suche ein
 token_expected_date_and_time = erwartet werden Datum und Uhrzeit
 token_select_realm_tokens_owner = wählen Sie einen Realm des Besitzers, oder entziehen Sie ihm zuerst das Token
+token_only_some_changed = Nur { $changed } von { $count } Token wurden geändert. Die übrigen wurden abgelehnt, zum Beispiel mit der Begründung: { $cause }
 token_nothing_changed_because_token = Es wurde nichts geändert, weil seit dem Laden der Seite ein Token zugewiesen, entzogen oder gelöscht wurde.
 
 ## Undo

@@ -1497,6 +1497,8 @@ error_deleted_or_setup_started = It was deleted, or its setup was started again.
 error_not_found = Not found
 error_service_did_not_respond = The service did not respond in time
 error_change_may_still_been = Your change may still have been applied. Check before you try again.
+error_still_signed_in = You may still be signed in
+error_sign_out_again = The service did not confirm the sign-out. Go back and sign out again in a moment. Before you leave a shared computer, clear the browser's cookies.
 error_server_busy = The server is busy
 error_try_again_in_few_seconds = Try again in a few seconds.
 error_internal_error = Internal error
@@ -3903,6 +3905,7 @@ token_phone_approval = Phone approval
 token_more_than_max_tokens = more than { $max_tokens } tokens match; narrow the search
 token_expected_date_and_time = expected a date and time
 token_select_realm_tokens_owner = select a realm of the token's owner, or unassign the token first
+token_only_some_changed = Only { $changed } of { $count } tokens were changed. The others were refused, for example because: { $cause }
 token_nothing_changed_because_token = Nothing was changed, because a token was assigned, unassigned or deleted since the page was loaded.
 
 ## Undo

@@ -57,8 +57,10 @@ pub(crate) fn server_error_page(
     page_request: &PageRequest,
     reply: Reply,
 ) -> Reply {
+    let is_sign_out = page_request.address.split('?').next().is_some_and(|path| path.ends_with("/logout"));
     let kind = match reply.status {
         _ if reply.outcome != ReplyOutcome::Unavailable && !reply.body.is_empty() => return reply,
+        StatusCode::SERVICE_UNAVAILABLE if is_sign_out => ErrorKind::StillSignedIn,
         StatusCode::SERVICE_UNAVAILABLE if reply.headers.contains_key(RETRY_AFTER) => ErrorKind::Busy,
         StatusCode::SERVICE_UNAVAILABLE if page_request.is_post => ErrorKind::Timeout,
         StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Outage,
@@ -84,6 +86,7 @@ fn page(
     let is_oidc = page_request.area == Area::Oidc;
     // Anyone can reach these pages, and the detail may name internal servers.
     let (kind, detail) = match (page_request.area, kind) {
+        (_, ErrorKind::StillSignedIn) => (kind, ""),
         (Area::Oidc, ErrorKind::OtherFactor | ErrorKind::NotOffered) => (ErrorKind::NotOffered, ""),
         (Area::Oidc, _) => (ErrorKind::Interrupted, ""),
         (Area::Portal, ErrorKind::Refused | ErrorKind::Internal) => (ErrorKind::PortalFailure, ""),
@@ -95,6 +98,8 @@ fn page(
         page_request.is_post || is_oidc || matches!(kind, ErrorKind::Outage | ErrorKind::Busy);
     let back = if kind == ErrorKind::OtherFactor {
         "/selfservice/confirm"
+    } else if kind == ErrorKind::StillSignedIn && !is_oidc {
+        page_request.home()
     } else if is_repeatable && kind != ErrorKind::MethodGone {
         page_request.safe_redirect_target(&page_request.address)
     } else {

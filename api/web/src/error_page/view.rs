@@ -33,6 +33,8 @@ pub(crate) enum ErrorKind {
     PortalFailure,
     /// The portal's page is about a sign-in method that is gone.
     MethodGone,
+    /// A sign-out that the cluster has not confirmed.
+    StillSignedIn,
     /// The request was turned away.
     Busy,
     Internal,
@@ -106,6 +108,9 @@ impl ErrorPage<'_> {
                 language.say(msg::error_sign_in_method_not),
                 language.say(msg::error_deleted_or_setup_started),
             ),
+            ErrorKind::StillSignedIn => {
+                (language.say(msg::error_still_signed_in), language.say(msg::error_sign_out_again))
+            }
             ErrorKind::NotFound => (language.say(msg::error_not_found), ""),
             ErrorKind::Timeout => (
                 language.say(msg::error_service_did_not_respond),

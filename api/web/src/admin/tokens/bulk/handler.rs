@@ -13,7 +13,7 @@ use tessera_core::state::StateRead as _;
 use tessera_core::user::Serial;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
-use tessera_texts::text;
+use tessera_texts::{Text, text};
 use tracing::Instrument as _;
 
 use super::view::{BulkAction, CONFIRM_COUNT_THRESHOLD, Confirmation};
@@ -21,6 +21,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::search::Search;
 use crate::admin::tokens::{actions, shown_owners};
+use crate::components::form::refusal_of;
 use crate::layout::Section;
 
 /// Number of concurrent changes. The cluster batches them into one log entry.
@@ -69,14 +70,23 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     let task = async move {
         let apply_one = |serial: String| {
             let (call, action) = (Arc::clone(&call), Arc::clone(&action));
-            async move { actions::apply(&call, &action, &serial).await }
+            async move { actions::apply(&call, &action, &serial).await.err().map(refusal_of).transpose() }
         };
-        stream::iter(serials).map(apply_one).buffer_unordered(CONCURRENCY).try_collect::<()>().await
+        stream::iter(serials).map(apply_one).buffer_unordered(CONCURRENCY).try_collect::<Vec<_>>().await
     };
-    tokio::spawn(task.instrument(request_span()))
+    let results = tokio::spawn(task.instrument(request_span()))
         .await
         .map_err(|_| Failure::Run(RunError::Unavailable))??;
-    Ok(redirect)
+    let mut refusals: Vec<Refusal> = results.into_iter().flatten().collect();
+    let changed = count - refusals.len();
+    match refusals.pop() {
+        None => Ok(redirect),
+        Some(refusal) if changed == 0 => Err(refusal.into()),
+        Some(refusal) => {
+            let cause = Text::from(&refusal);
+            Err(Refusal::Conflict(text!(token_only_some_changed, changed, count, cause)).into())
+        }
+    }
 }
 
 async fn consequences(call: &Call, serials: &[String]) -> Result<Consequences, Failure> {
