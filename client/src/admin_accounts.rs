@@ -1,43 +1,10 @@
 //! `/admins`: local administrators and API keys (Tessera only).
 
-use serde::{Deserialize, Serialize};
+use tessera_proto::{Administrator, ApiKey, NewApiKey};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::secret::{Secret, plain};
-
-#[derive(Deserialize)]
-struct Administrator {
-    username: String,
-}
-
-/// The metadata of an API key.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct ApiKey {
-    /// The unique name of the key.
-    pub name: String,
-    /// The scopes that the key grants.
-    pub scopes: Vec<String>,
-    /// Creation time, in Unix seconds.
-    pub created: u64,
-    /// The administrator who created the key.
-    pub created_by: String,
-    /// Expiry time in Unix seconds, or `None` if the key never expires.
-    pub expires: Option<u64>,
-    /// Whether restoring a backup has ended the key, regardless of its expiry time.
-    pub invalidated: bool,
-}
-
-/// A newly created API key. The server returns the key only once.
-#[derive(Debug, Clone, Deserialize)]
-pub struct NewApiKey {
-    /// The secret to send as a bearer token.
-    #[serde(with = "plain")]
-    pub key: Secret,
-    /// Expiry time in Unix seconds, or `None` if the key never expires.
-    pub expires: Option<u64>,
-}
+use tessera_proto::Secret;
 
 impl Client {
     /// Lists the login names of the local administrators (`/admins/list`).

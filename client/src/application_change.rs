@@ -1,14 +1,12 @@
 //! Changes to applications and their keys (Tessera only).
 
 use reqwest::Method;
-use serde::{Deserialize, Serialize};
+use tessera_proto::{NewApplicationKey, RemovedApplication, RevokedApplicationKey, SavedApplication};
 
-use crate::application::Application;
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::impact::Impact;
-use crate::secret::{Secret, plain};
 use crate::transport::present;
+use tessera_proto::Secret;
 
 /// Changes to an [`Application`]. Fields set to `None` are left unchanged, and lists are replaced as a whole.
 #[derive(Debug, Clone, Default)]
@@ -72,49 +70,6 @@ pub struct ApplicationChange {
     pub claim_email: Option<bool>,
     /// Only reports the impact, and saves nothing.
     pub dry_run: bool,
-}
-
-/// The result of [`Client::set_application`].
-#[derive(Debug, Clone, Deserialize)]
-#[non_exhaustive]
-pub struct SavedApplication {
-    /// The application after the change.
-    pub application: Application,
-    /// Whether the application is new.
-    pub created: bool,
-    /// A generated RADIUS secret or key, which cannot be read again.
-    #[serde(default, deserialize_with = "plain::deserialize_optional")]
-    pub secret: Option<Secret>,
-    /// Problems with the new settings.
-    pub warnings: Vec<String>,
-    /// The effect on recent logins, in a dry run.
-    pub impact: Option<Impact>,
-}
-
-/// The result of [`Client::remove_application`].
-#[derive(Debug, Clone, Deserialize, Serialize)]
-#[non_exhaustive]
-pub struct RemovedApplication {
-    /// The RADIUS clients that were removed with the application.
-    pub removed_radius_clients: Vec<String>,
-    /// The effect on recent logins, in a dry run.
-    pub impact: Option<Impact>,
-}
-
-/// The result of [`Client::add_application_key`].
-#[derive(Debug, Clone, Deserialize)]
-#[non_exhaustive]
-pub struct NewApplicationKey {
-    /// Identifies the key for revocation.
-    pub id: String,
-    /// The key, if the server generated it. It cannot be read again.
-    #[serde(default, deserialize_with = "plain::deserialize_optional")]
-    pub key: Option<Secret>,
-}
-
-#[derive(Deserialize)]
-struct RevokedKey {
-    id: String,
 }
 
 impl Client {
@@ -194,7 +149,8 @@ impl Client {
     /// Revokes the key `id`, or else the older of two keys (`/system/delApplicationKey`). Returns the key's ID.
     pub async fn revoke_application_key(&self, name: &str, id: Option<&str>) -> Result<String, ClientError> {
         let parameters = present(&[("name", Some(name)), ("id", id)]);
-        let RevokedKey { id } = self.post("/system/delApplicationKey", &parameters).await?.into_value()?;
+        let RevokedApplicationKey { id } =
+            self.post("/system/delApplicationKey", &parameters).await?.into_value()?;
         Ok(id)
     }
 }

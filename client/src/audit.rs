@@ -1,6 +1,7 @@
 //! The audit log: queries (`/api/v2/auditlog/`) and exports (`/audit`).
 
 use serde::{Deserialize, Serialize};
+use tessera_proto::AuditStatus;
 
 use crate::backup::Download;
 use crate::client::Client;
@@ -78,45 +79,8 @@ pub struct AuditPage {
     pub page_records: Vec<AuditRecord>,
 }
 
-/// Audit log rows that are lost on all nodes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuditGap {
-    /// The first lost row.
-    pub first: u64,
-    /// The last lost row.
-    pub last: u64,
-    /// The rows from here to the gap, and the row after it, cannot be verified.
-    pub unsigned_from: u64,
-    /// A description, with the times.
-    pub text: String,
-}
-
-/// How far back the audit log reaches.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuditStatus {
-    /// The oldest row.
-    pub first: Option<u64>,
-    /// The time of the oldest row, in UTC.
-    pub oldest: Option<String>,
-    /// The newest row.
-    pub last: u64,
-    /// Number of stored rows.
-    pub rows: u64,
-    /// The size on the answering node.
-    pub bytes: u64,
-    /// The age limit, if any.
-    pub retention_days: Option<u64>,
-    /// The row limit, if any.
-    pub retention_rows: Option<u64>,
-    /// The recorded gaps that retention has not passed.
-    pub gaps: Vec<AuditGap>,
-}
-
 impl Client {
     /// Queries the audit log (`/api/v2/auditlog/`).
-    ///
-    /// # Errors
-    /// Fails on a transport error, or if the client is not logged in or lacks permission.
     pub async fn audit_log(&self, query: &AuditQuery) -> Result<AuditPage, ClientError> {
         let (page, size) = (query.page.to_string(), query.page_size.to_string());
         let order = if query.ascending { "asc" } else { "desc" };
@@ -126,35 +90,23 @@ impl Client {
     }
 
     /// Returns the extent of the audit log (`/audit/status`, Tessera only).
-    ///
-    /// # Errors
-    /// Same as [`Self::audit_log`].
     pub async fn audit_status(&self) -> Result<AuditStatus, ClientError> {
         self.get("/audit/status", &[]).await?.into_value()
     }
 
     /// Returns the PEM public key that verifies audit log signatures (`/audit/key`, Tessera only).
-    ///
-    /// # Errors
-    /// Same as [`Self::audit_log`].
     pub async fn audit_key(&self) -> Result<Option<String>, ClientError> {
         self.get("/audit/key", &[]).await?.member("public_key")
     }
 
     /// Exports the audit log from row `from` onwards, including hashes and signatures, as one JSON object per
     /// line (`/audit/trail`, Tessera only).
-    ///
-    /// # Errors
-    /// Same as [`Self::audit_log`].
     pub async fn audit_trail(&self, from: u64) -> Result<Download, ClientError> {
         let from = from.to_string();
         self.download(&Request::get("/audit/trail", &[("from", &from)]), "application/x-ndjson").await
     }
 
     /// Exports the audit log as CSV with a header line (`/audit/search`). In filters, `%` is a wildcard.
-    ///
-    /// # Errors
-    /// Same as [`Self::audit_log`].
     pub async fn audit_csv(&self, filters: &[(&str, &str)]) -> Result<Download, ClientError> {
         let parameters = [&[("outform", "csv"), ("headers", "true")], filters].concat();
         self.download(&Request::get("/audit/search", &parameters), "text/csv").await

@@ -31,9 +31,6 @@ impl Download {
 
 impl Client {
     /// Downloads the entire cluster state from one node (`/cluster/backup`); needs an administrator session.
-    ///
-    /// # Errors
-    /// Fails on a transport error, if the client is not logged in, or if the node rejects the request.
     pub async fn backup(&self) -> Result<Download, ClientError> {
         let request = Request::post("/cluster/backup", Payload::Parameters(&[]));
         self.download(&request, "application/vnd.tessera.archive").await

@@ -9,10 +9,10 @@ use reqwest::redirect::Policy;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::reply::Reporting;
-use crate::secret::Secret;
 use crate::session::Session;
 use crate::tls;
 use crate::transport::{Transport, UrlChoice};
+use tessera_proto::Secret;
 
 /// The header that carries an application's key.
 pub const APPLICATION_KEY_HEADER: &str = "x-tessera-application-key";

@@ -35,6 +35,9 @@ const READ_ONLY_PREFIXES: [&str; 9] = [
 ];
 
 /// A client for a single server or a cluster. Clones are cheap and share their connections and session.
+///
+/// Every call can fail with a transport error, a malformed reply, or an error that the server reports, such as a missing
+/// session or permission. LinOTP answers Tessera's own calls with status 404. A method names only the errors that are its own.
 #[derive(Clone)]
 pub struct Client {
     transport: Arc<Transport>,

@@ -1,11 +1,11 @@
 //! Cluster health, status and membership (Tessera only).
 
 use serde::{Deserialize, Serialize, Serializer};
+use tessera_proto::{JoinToken, SnapshotBegun};
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::secret::{Secret, plain};
 use crate::transport::{Access, Request, present};
 
 /// One node's response to `/readyz`.
@@ -119,36 +119,10 @@ fn number_if_possible<S: Serializer>(id: &str, serializer: S) -> Result<S::Ok, S
     }
 }
 
-/// The node id and single-use token that a new node uses to join the cluster.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct JoinToken {
-    /// The id of the new node.
-    pub node: u64,
-    /// The secret that the new node presents when joining.
-    #[serde(with = "plain")]
-    pub token: Secret,
-    /// Expiry time, in Unix seconds.
-    pub expires: u64,
-    /// The member that the new node replaces.
-    pub replaces: Option<u64>,
-}
-
-/// One member's response to a snapshot request.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-pub struct SnapshotBegun {
-    /// The member's node id.
-    pub node: u64,
-    /// The error, if the snapshot did not start.
-    pub problem: Option<String>,
-}
-
 /// Membership changes. These calls need an administrator session and return once the change has started; use
 /// [`Client::cluster_status`] to follow its progress.
 impl Client {
     /// Allocates a node id and join token for a new or replacement node (`/cluster/token`).
-    ///
-    /// # Errors
-    /// Fails on a transport error, or if the server rejects the request.
     pub async fn cluster_token(
         &self,
         replaces: Option<u64>,
@@ -170,34 +144,22 @@ impl Client {
 
     /// Removes and shuts down the node that receives the request (`/cluster/leave`), and returns its id. The client
     /// should be configured with that node's URL only.
-    ///
-    /// # Errors
-    /// Same as [`Client::cluster_remove`].
     pub async fn cluster_leave(&self) -> Result<u64, ClientError> {
         self.post("/cluster/leave", &[]).await?.member("node")
     }
 
     /// Like [`Client::cluster_leave`], but the node remains a member until it receives SIGTERM.
-    ///
-    /// # Errors
-    /// Same as [`Client::cluster_remove`].
     pub async fn cluster_leave_on_stop(&self) -> Result<(), ClientError> {
         self.post("/cluster/leave", &[("on_stop", "true")]).await.map(drop)
     }
 
     /// Transfers leadership to a member (`/cluster/transfer`) and waits for the transfer to complete. Returns the
     /// elapsed time in milliseconds.
-    ///
-    /// # Errors
-    /// Fails on a transport error, or if the server rejects the request.
     pub async fn cluster_transfer(&self, node: u64) -> Result<u64, ClientError> {
         self.post("/cluster/transfer", &[("node", &node.to_string())]).await?.member("milliseconds")
     }
 
     /// Triggers a snapshot on one or all members (`/cluster/snapshot`).
-    ///
-    /// # Errors
-    /// Fails on a transport error, or if the server rejects the request.
     pub async fn cluster_snapshot(&self, node: Option<u64>) -> Result<Vec<SnapshotBegun>, ClientError> {
         let node = node.map(|node| node.to_string());
         self.post("/cluster/snapshot", &present(&[("node", node.as_deref())])).await?.into_value()
@@ -229,9 +191,6 @@ impl Client {
     }
 
     /// Returns the cluster status as seen by one node. Needs an administrator session.
-    ///
-    /// # Errors
-    /// Fails on a transport error, if the client is not logged in, or if the server is LinOTP (status 404).
     pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
         self.get("/cluster/status", &[]).await?.into_value()
     }

@@ -29,7 +29,7 @@ impl Client {
     /// Sets a configuration entry. If `kind` is `password`, the value is stored encrypted.
     ///
     /// # Errors
-    /// Transport and API errors; -311 if the value has the wrong type for the key.
+    /// Code -311 if the value has the wrong type for the key.
     pub async fn set_config(&self, key: &str, value: &str, kind: Option<&str>) -> Result<(), ClientError> {
         let mut parameters = vec![("key", key), ("value", value)];
         parameters.extend(kind.map(|kind| ("type", kind)));
@@ -40,7 +40,7 @@ impl Client {
     /// `YYYY-MM-DD HH:MM`, if the server reports it.
     ///
     /// # Errors
-    /// Transport and API errors; -311 if the server does not know the zone.
+    /// Code -311 if the server does not know the zone.
     pub async fn set_policy_time_zone(&self, zone: &str) -> Result<Option<String>, ClientError> {
         let parameters = [("key", "policy_time_zone"), ("value", zone)];
         let reply = self.post("/system/setConfig", &parameters).await?;

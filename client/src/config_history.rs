@@ -1,94 +1,10 @@
 //! `/system/config`: the configuration history and configuration files (Tessera only).
 
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use tessera_proto::{ConfigDiff, ConfigHistory, ConfigReport};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::impact::Impact;
-
-/// A page of the configuration history.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ConfigHistory {
-    /// The oldest version that is still available.
-    pub oldest: u64,
-    /// The current version.
-    pub current: u64,
-    /// Newest first.
-    pub changes: Vec<ConfigChange>,
-    /// Whether older changes also match.
-    pub has_more: bool,
-}
-
-/// One transaction that changed the configuration.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ConfigChange {
-    /// The version that the change created.
-    pub version: u64,
-    /// RFC 3339, in UTC.
-    pub time: String,
-    /// `None` if the caller may not read the audit log.
-    pub administrator: Option<String>,
-    /// The administrator's address, or `None` if the caller may not read the audit log.
-    pub client: Option<String>,
-    /// The action in the audit log.
-    pub action: String,
-    /// Up to five of the changed items.
-    pub first_items: Vec<String>,
-    /// The number of changed items.
-    pub item_count: u64,
-}
-
-/// The difference between two versions.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ConfigDiff {
-    /// The version of the `before` values.
-    pub from: u64,
-    /// The version of the `after` values.
-    pub to: u64,
-    /// Set if the difference is a single change.
-    pub change: Option<ConfigChange>,
-    /// The items that differ.
-    pub items: Vec<ConfigItemDiff>,
-}
-
-/// A changed policy, realm, setting or other item.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ConfigItemDiff {
-    /// The section and name, such as `policies.vpn`.
-    pub item: String,
-    /// `added`, `changed` or `removed`.
-    pub operation: String,
-    /// The fields that differ.
-    pub fields: Vec<ConfigFieldDiff>,
-}
-
-/// A changed field. Secrets are masked, so both sides may be equal.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ConfigFieldDiff {
-    /// The field's name in a configuration file.
-    pub name: String,
-    /// `None` if the field was added.
-    pub before: Option<String>,
-    /// `None` if the field was removed.
-    pub after: Option<String>,
-}
-
-/// The result of applying a file or rolling back.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ConfigReport {
-    /// If set, nothing was stored.
-    pub dry_run: bool,
-    /// The version after the request.
-    pub version: u64,
-    /// Empty if nothing changes.
-    pub items: Vec<ConfigItemDiff>,
-    /// Consequences that `items` does not show.
-    pub warnings: Vec<String>,
-    /// Only for a dry run that changes something.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub impact: Option<Impact>,
-}
 
 /// Options for applying a file or rolling back.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

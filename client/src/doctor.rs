@@ -47,9 +47,6 @@ pub struct DoctorReport {
 
 impl Client {
     /// Checks the configuration and the cluster for weaknesses (`/system/doctor`, Tessera only).
-    ///
-    /// # Errors
-    /// Transport errors, a missing session, or no permission to read the configuration.
     pub async fn doctor(&self) -> Result<DoctorReport, ClientError> {
         self.slow_call(reqwest::Method::GET, "/system/doctor", &[]).await?.into_value()
     }

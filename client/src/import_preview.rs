@@ -1,10 +1,10 @@
 //! Dry runs of token and policy imports.
 
 use serde::{Deserialize, Serialize};
+use tessera_proto::PoliciesPreview;
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::impact::Impact;
 
 /// A sample token from the start of an import file, as parsed by the server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
@@ -33,25 +33,11 @@ pub struct PreviewedToken {
     pub has_pin: bool,
 }
 
-/// The changes that a policy import would make, by policy name.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct PoliciesPreview {
-    /// Policies that would be created.
-    pub created: Vec<String>,
-    /// Policies that would be changed.
-    pub changed: Vec<String>,
-    /// Policies that already match the file.
-    pub unchanged: Vec<String>,
-    /// Only if the import changes something.
-    pub impact: Option<Impact>,
-}
-
 impl Client {
     /// Previews [`Self::import_policies`] (`/system/importPolicy` with `preview`).
     ///
     /// # Errors
-    /// Transport and API errors; -311 with the reason if one of the policies is rejected.
+    /// Code -311 with the reason if one of the policies is rejected.
     pub async fn preview_policies(&self, text: &str) -> Result<PoliciesPreview, ClientError> {
         self.slow_call(reqwest::Method::POST, "/system/importPolicy", &self.checked(&[("preview", text)]))
             .await?

@@ -1,13 +1,13 @@
 //! `/admin/invite`: enrollment links that let users set up their own token.
 
-use serde::Deserialize;
+use tessera_proto::TokenLink;
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::reply::Reply;
-use crate::secret::Secret;
 use crate::transport::present;
 use crate::user::UserRef;
+use tessera_proto::Secret;
 
 /// The parameters of an enrollment invitation.
 #[derive(Debug, Clone, Default)]
@@ -22,20 +22,6 @@ pub struct InviteRequest {
     pub description: Option<String>,
     /// Whether the server sends the link to the owner's address.
     pub send: bool,
-}
-
-/// A single-use enrollment link.
-#[derive(Debug, Clone, Deserialize)]
-pub struct TokenLink {
-    /// The serial of the pending token.
-    pub serial: String,
-    /// The URL that the user opens to enroll.
-    #[serde(deserialize_with = "crate::secret::plain::deserialize")]
-    pub link: Secret,
-    /// Expiry time, in ISO 8601.
-    pub expires: String,
-    /// The address the link was sent to, or `None` if it was not sent.
-    pub sent_to: Option<String>,
 }
 
 impl Client {

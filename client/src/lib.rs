@@ -1,8 +1,9 @@
 //! A typed, asynchronous client for the LinOTP-compatible web API of a single server or a cluster.
 //!
-//! The CLI, the PAM module, the chaos tests and the load generator use this crate. It deliberately shares no
-//! types with the server: it must also work with LinOTP, and shared types would hide incompatibilities.
-//! Replies are parsed leniently: unknown fields are ignored and missing fields get defaults.
+//! The CLI, the PAM module, the chaos tests and the load generator use this crate. The replies of Tessera's own
+//! endpoints are the server's types, from `tessera-proto`. LinOTP's have types here, because the client must also work with
+//! LinOTP, and shared types would hide incompatibilities.
+//! Those are parsed leniently: unknown fields are ignored and missing fields get defaults.
 //!
 //! # Failover and retries
 //!
@@ -67,7 +68,6 @@ mod reply;
 mod resolver;
 mod role;
 mod rollout;
-mod secret;
 mod self_enrollment;
 mod session;
 mod signing_keys;
@@ -85,52 +85,33 @@ mod user;
 mod validate;
 pub mod wire;
 
-pub use admin_accounts::{ApiKey, NewApiKey};
-pub use application::{
-    Application, ApplicationEnrollment, ApplicationGroup, ApplicationKey, ApplicationLogin, ApplicationOidc,
-    ApplicationPolicy, ApplicationReply, ApplicationStatus, Applications, OtherCaller, OtherClients,
-};
-pub use application_change::{ApplicationChange, NewApplicationKey, RemovedApplication, SavedApplication};
-pub use audit::{AuditGap, AuditPage, AuditQuery, AuditRecord, AuditStatus};
+pub use application_change::ApplicationChange;
+pub use audit::{AuditPage, AuditQuery, AuditRecord};
 pub use backup::Download;
-pub use block::UserBlock;
 pub use builder::ClientBuilder;
 pub use client::{Client, Method};
-pub use cluster::{ClusterStatus, JoinToken, NodeHealth, NodeStatus, SnapshotBegun};
-pub use cluster_keys::{KeyHolder, KeyState, KeyStatus, KeySwitch};
-pub use config_history::{
-    ConfigChange, ConfigChangeOptions, ConfigDiff, ConfigFieldDiff, ConfigHistory, ConfigItemDiff,
-    ConfigReport, RollbackTarget,
-};
-pub use consistency::{ChainFault, ChainPlace, ComparedState, HistoryCheck, StateComparison};
+pub use cluster::{ClusterStatus, NodeHealth, NodeStatus};
+pub use cluster_keys::KeySwitch;
+pub use config_history::{ConfigChangeOptions, RollbackTarget};
 pub use diagnosis::{DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin};
 pub use doctor::{DoctorReport, Finding, Severity};
-pub use end_sessions::EndedSessions;
 pub use error::ClientError;
 pub use error_kind::ErrorKind;
-pub use group::{DirectoryGroup, GroupList};
-pub use impact::{DraftChange, Impact, ImpactGroup};
-pub use import_preview::{PoliciesPreview, PreviewedToken};
-pub use invitation::{InviteRequest, TokenLink};
-pub use leavers::{LeaverChange, LeaversPlan, LeaversRun, LeaversStatus, SkippedResolver};
+pub use impact::DraftChange;
+pub use import_preview::PreviewedToken;
+pub use invitation::InviteRequest;
 pub use next_otps::DueOtp;
 pub use policy::{ExplainedPolicy, Policy, PolicyAnswer, PolicyFilter, PolicyQuestion};
-pub use protection::{BlockedSource, BlockedSources};
 pub use provider::{NewProvider, Provider, ProviderType};
-pub use radius::{DroppedPacket, RadiusClient, RadiusClientChange, RadiusClients, RadiusTrial};
+pub use radius::RadiusClientChange;
 pub use realm::Realm;
-pub use replace_resolver::{ReplaceMode, ResolverReplacement, RuleDifference, UnmatchedGroup, UnmatchedUser};
+pub use replace_resolver::ReplaceMode;
 pub use resolver::{Resolver, ResolverCheck, ResolverDetail, ResolverReport, passwd_resolver_spec};
-pub use role::{PolicyChange, Role, RoleAssignment, RoleHolder};
-pub use rollout::{
-    FailedInvitation, InvitationJob, InvitationJobDetails, InvitationOptions, InvitationPhase, UserFilter,
-    UserStatusList, UserStatusQuery, UserWithStatus,
-};
-pub use secret::Secret;
-pub use self_enrollment::SelfEnrollment;
+pub use role::{PolicyChange, Role};
+pub use rollout::{InvitationOptions, UserFilter, UserStatusQuery};
 pub use session::Session;
-pub use signing_keys::SigningKey;
-pub use sink::{Sink, SinkChange, SinkTest};
+pub use sink::SinkChange;
+pub use tessera_proto::*;
 pub use tls::tls_config;
 pub use token::{InitRequest, InitResult, LostDeviceOptions, LostToken, TokenSelector};
 pub use token_change::{ChangedTokens, TokenAction, UserChange};
@@ -138,6 +119,6 @@ pub use token_import::{ImportLine, ImportRow, UnlistedRows};
 pub use token_list::{ShowRequest, TokenPage, TokenRow};
 pub use token_lookup::{OtpMoment, OtpOwner, TokenChallenge};
 pub use transport::UrlChoice;
-pub use undo::{RestoredToken, SkippedToken, UndoBatch, UndoFilter, UndoOperation, UndoOperations};
+pub use undo::UndoFilter;
 pub use user::{ImportedUsers, UserPage, UserQuery, UserRef, UserRow};
 pub use validate::{Challenge, CheckRequest, TransactionStatus, Verdict};

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::secret::Secret;
+use tessera_proto::Secret;
 
 /// An upcoming OTP, with the counter or time for which it is valid.
 #[derive(Clone, Debug)]
@@ -23,7 +23,7 @@ impl Client {
     /// Returns a token's next OTPs (`/gettoken/getmultiotp`). A policy may limit how many are returned.
     ///
     /// # Errors
-    /// Transport and API errors; status 404 if `/gettoken` is disabled on the server.
+    /// Status 404 if `/gettoken` is disabled on the server.
     pub async fn next_otps(&self, serial: &str, count: u32) -> Result<Vec<DueOtp>, ClientError> {
         #[derive(Deserialize)]
         struct Listing {

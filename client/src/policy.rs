@@ -140,7 +140,7 @@ impl Client {
     /// Creates or replaces a policy (`/system/setPolicy`). `enforce` skips the administrator lockout check.
     ///
     /// # Errors
-    /// Transport and API errors; -311 with the reason if the policy is rejected.
+    /// Code -311 with the reason if the policy is rejected.
     pub async fn set_policy(&self, policy: &Policy, enforce: bool) -> Result<(), ClientError> {
         self.update_policy(policy, &[], enforce).await
     }
@@ -163,7 +163,7 @@ impl Client {
     /// Deletes policies (`/system/delPolicy`) and returns the names of those that existed.
     ///
     /// # Errors
-    /// Returns transport and API errors. Fails with error code -311 if administrators might lock themselves out, unless
+    /// Code -311 if administrators might lock themselves out, unless
     /// `enforce` is set.
     pub async fn delete_policies(&self, names: &[&str], enforce: bool) -> Result<Vec<String>, ClientError> {
         let names = names.join(",");
@@ -185,7 +185,7 @@ impl Client {
     /// Imports a policy file atomically (`/system/importPolicy`), and returns the number of policies.
     ///
     /// # Errors
-    /// Transport and API errors; -311 with the reason if any policy is rejected.
+    /// Code -311 with the reason if any policy is rejected.
     pub async fn import_policies(&self, file_name: &str, content: &[u8]) -> Result<u64, ClientError> {
         let path = "/system/importPolicy";
         let text = self.upload(path, &self.checked(&[]), file_name, content).await?;

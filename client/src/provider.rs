@@ -10,7 +10,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::Reply;
-use crate::secret::Secret;
+use tessera_proto::Secret;
 
 /// The kind of message that a provider sends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -121,7 +121,7 @@ impl Client {
     /// Creates or changes a provider (`/system/setProvider`).
     ///
     /// # Errors
-    /// Transport and API errors; -311 if the definition is invalid.
+    /// Code -311 if the definition is invalid.
     pub async fn set_provider(&self, provider: &NewProvider) -> Result<(), ClientError> {
         let reply = self.post("/system/setProvider", &provider.parameters()).await?;
         reply.expect_true()
@@ -161,7 +161,7 @@ impl Client {
     /// (`/system/testProvider`). The inner error describes a failed test.
     ///
     /// # Errors
-    /// Transport and API errors; -311 if there is no such provider.
+    /// Code -311 if there is no such provider.
     pub async fn test_provider(
         &self,
         sends: ProviderType,

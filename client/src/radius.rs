@@ -1,54 +1,11 @@
 //! Management of RADIUS clients (Tessera only).
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
+use tessera_proto::{RadiusClients, RadiusTrial};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::secret::Secret;
-
-/// A configured RADIUS client, such as a VPN gateway.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
-pub struct RadiusClient {
-    /// The client's unique name.
-    pub name: String,
-    /// The source addresses and networks allowed for the client.
-    pub addresses: Vec<String>,
-    /// The realm in which the client's users are looked up.
-    pub realm: Option<String>,
-    /// The host name in the client's certificate, if it connects over TLS.
-    pub certificate: Option<String>,
-    /// Whether requests without a Message-Authenticator are accepted.
-    pub allow_unsigned: bool,
-    /// The NAS-Identifier that the client's requests must have.
-    pub nas_identifier: Option<String>,
-    /// Whether the start and end of sessions are written to the audit log.
-    pub record_accounting: bool,
-}
-
-/// A packet that the node dropped without responding.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
-pub struct DroppedPacket {
-    /// The sender's address.
-    pub address: String,
-    /// Why the packet was dropped.
-    pub reason: String,
-    /// When the packet was dropped, in Unix seconds.
-    pub time: u64,
-}
-
-/// The RADIUS clients, and the RADIUS status of the responding node.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
-pub struct RadiusClients {
-    /// The clients, sorted by name.
-    pub clients: Vec<RadiusClient>,
-    /// The addresses on which the node listens for RADIUS.
-    pub listening: Vec<String>,
-    /// Recently dropped packets.
-    pub dropped: Vec<DroppedPacket>,
-}
+use tessera_proto::Secret;
 
 /// Changes to a RADIUS client. Fields set to `None` are left unchanged.
 #[derive(Debug, Clone, Default)]
@@ -70,18 +27,6 @@ pub struct RadiusClientChange {
     pub nas_identifier: Option<String>,
     /// Whether the start and end of sessions are written to the audit log.
     pub record_accounting: Option<bool>,
-}
-
-/// The response that a RADIUS client would receive for a test login.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
-#[non_exhaustive]
-pub struct RadiusTrial {
-    /// `Access-Accept`, `Access-Reject` or `Access-Challenge`.
-    pub reply: String,
-    /// The response attributes, as name-value pairs.
-    pub attributes: Vec<(String, String)>,
-    /// The reason for the result, as recorded in the audit log.
-    pub reason: String,
 }
 
 #[derive(Deserialize)]

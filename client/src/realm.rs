@@ -42,7 +42,7 @@ impl Client {
     /// Creates or replaces a realm (`/system/setRealm`), given full resolver specifications.
     ///
     /// # Errors
-    /// Transport and API errors; -311 for unknown resolvers.
+    /// Code -311 for unknown resolvers.
     pub async fn set_realm(&self, name: &str, resolvers: &[&str]) -> Result<(), ClientError> {
         let resolvers = resolvers.join(",");
         let reply = self

@@ -120,7 +120,7 @@ impl Client {
     /// Creates a resolver, or changes or renames the one named `previous_name` (`/system/setResolver`).
     ///
     /// # Errors
-    /// Transport and API errors; -311 if the name is taken or the definition cannot be loaded.
+    /// Code -311 if the name is taken or the definition cannot be loaded.
     pub async fn set_resolver(
         &self,
         name: &str,
@@ -148,7 +148,7 @@ impl Client {
     /// Tests a resolver's connection to its backend (`/admin/testresolver`).
     ///
     /// # Errors
-    /// Transport and API errors; -311 if there is no such resolver.
+    /// Code -311 if there is no such resolver.
     pub async fn test_resolver(&self, name: &str) -> Result<ResolverCheck, ClientError> {
         Ok(self.resolver_report(name).await?.check)
     }
@@ -189,7 +189,7 @@ impl Client {
     /// Deletes a resolver (`/system/delResolver`). Returns false if it does not exist.
     ///
     /// # Errors
-    /// Transport and API errors; -311 if a realm still uses the resolver.
+    /// Code -311 if a realm still uses the resolver.
     pub async fn delete_resolver(&self, name: &str) -> Result<bool, ClientError> {
         self.post("/system/delResolver", &self.checked(&[("resolver", name)])).await?.flag()
     }

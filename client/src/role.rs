@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use tessera_proto::{RoleAssignment, RoleHolder, TokenLink};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::invitation::TokenLink;
 use crate::policy::Policy;
-use crate::secret::Secret;
+use tessera_proto::Secret;
 
 /// A predefined set of administrative permissions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,47 +35,9 @@ impl Role {
     }
 }
 
-/// The holder of a role. Set exactly one of `username`, `group` and `api_key`.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize)]
-#[serde(default)]
-pub struct RoleHolder {
-    /// A local administrator or, with `resolver`, a directory user. `*` selects all users of the resolver.
-    pub username: Option<String>,
-    /// The DN of a directory group. Requires `resolver`.
-    pub group: Option<String>,
-    /// The resolver of the user or group.
-    pub resolver: Option<String>,
-    /// The name of an API key.
-    pub api_key: Option<String>,
-}
-
-impl RoleHolder {
-    fn parameters(&self) -> Vec<(&str, &str)> {
-        let Self { username, group, resolver, api_key } = self;
-        let all = [("username", username), ("group", group), ("resolver", resolver), ("api_key", api_key)];
-        all.into_iter().filter_map(|(name, value)| Some((name, value.as_deref()?))).collect()
-    }
-}
-
-/// An assigned role.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize)]
-#[serde(default)]
-pub struct RoleAssignment {
-    /// The user, group or API key that has the role.
-    #[serde(flatten)]
-    pub holder: RoleHolder,
-    /// The [name](Role::name) of the role, or `custom` for permissions from handwritten policies.
-    pub role: String,
-    /// The realms that the role is limited to. Empty for all realms.
-    pub realms: Vec<String>,
-    /// Whether the role's policies have been edited by hand.
-    pub modified: bool,
-    /// Other policies that grant permissions to the same holder.
-    pub other_policies: Vec<String>,
-    /// `present`, `renamed`, `gone` or `unknown`.
-    pub holder_status: String,
-    /// The current login of a renamed user.
-    pub renamed_to: Option<String>,
+fn holder_parameters(RoleHolder { username, group, resolver, api_key }: &RoleHolder) -> Vec<(&str, &str)> {
+    let all = [("username", username), ("group", group), ("resolver", resolver), ("api_key", api_key)];
+    all.into_iter().filter_map(|(name, value)| Some((name, value.as_deref()?))).collect()
 }
 
 /// A planned change to the policies.
@@ -125,7 +86,7 @@ impl Client {
         realms: &[&str],
     ) -> Result<(RoleAssignment, Option<TokenLink>), ClientError> {
         let realms = realm_list(realms);
-        let mut parameters = holder.parameters();
+        let mut parameters = holder_parameters(holder);
         parameters.extend([("role", role.name()), ("realms", &realms)]);
         let mut reply = self.post("/admins/roles/set", &parameters).await?;
         let link = self.take_link(&mut reply)?;
@@ -134,7 +95,7 @@ impl Client {
 
     /// Removes a role (`/admins/roles/remove`). Returns false if the holder had none.
     pub async fn remove_role(&self, holder: &RoleHolder) -> Result<bool, ClientError> {
-        self.post("/admins/roles/remove", &holder.parameters()).await?.flag()
+        self.post("/admins/roles/remove", &holder_parameters(holder)).await?.flag()
     }
 
     /// Returns the permissions that the caller would lose through a change, by scope (`/system/previewLostRights`).

@@ -1,9 +1,7 @@
 //! `/admin/userstatus` and `/admin/invitations`: enrollment status and invitation jobs (Tessera only).
 
-use std::collections::BTreeMap;
-
 use reqwest::Method;
-use serde::{Deserialize, Serialize};
+use tessera_proto::{InvitationJob, InvitationJobDetails, UserStatusList};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -45,46 +43,6 @@ pub struct UserStatusQuery {
     pub refresh: bool,
 }
 
-/// One page of users, with the counts for all pages.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct UserStatusList {
-    /// The users, sorted by name.
-    pub users: Vec<UserWithStatus>,
-    /// The number of matching users.
-    pub total: usize,
-    /// The number of users with each status, before the status filter is applied.
-    pub counts: BTreeMap<String, u64>,
-    /// The number of matching users who have no email address.
-    pub without_email: usize,
-    /// The groups in the selected realms.
-    pub groups: Vec<String>,
-    /// The resolvers that could not be listed.
-    pub unavailable_resolvers: Vec<String>,
-    /// The resolvers whose directory returned only some of its users.
-    pub truncated_resolvers: Vec<String>,
-    /// Whether the server records login times, if it says so.
-    pub records_last_login: Option<bool>,
-}
-
-/// A user and their enrollment status.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct UserWithStatus {
-    /// The login, without the realm.
-    pub username: String,
-    /// The realm that the status applies to.
-    pub realm: String,
-    /// The full name; may be empty.
-    pub name: String,
-    /// The email address; may be empty.
-    pub email: String,
-    /// `None` if the caller may not see tokens in this realm.
-    pub status: Option<String>,
-    /// The types of the user's tokens.
-    pub methods: Vec<String>,
-    /// The last successful login in ISO 8601, if the server records it.
-    pub last_login: Option<String>,
-}
-
 /// The options of an invitation job. `None` selects the server's default.
 #[derive(Debug, Clone, Default)]
 pub struct InvitationOptions {
@@ -98,74 +56,6 @@ pub struct InvitationOptions {
     pub reminders: Option<u32>,
     /// Days between reminders.
     pub reminder_days: Option<u32>,
-}
-
-/// The phase of an invitation job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum InvitationPhase {
-    /// The job is sending invitations.
-    Inviting,
-    /// The job is waiting for the next reminder, or for its links to expire.
-    Waiting,
-    /// The job is sending reminders.
-    Reminding,
-    /// The job is removing its unused links.
-    Revoking,
-    /// The job has no valid links left.
-    Finished,
-    /// A phase that this client does not know.
-    #[serde(other)]
-    Unknown,
-}
-
-/// A job that emails enrollment links.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct InvitationJob {
-    /// Identifies the job in other calls.
-    pub id: u32,
-    /// The realm of the recipients.
-    pub realm: String,
-    /// The group of the recipients; empty for the whole realm.
-    pub group: String,
-    /// The current phase.
-    pub phase: InvitationPhase,
-    /// Whether an administrator has cancelled the job.
-    pub cancelled: bool,
-    /// The start time, in ISO 8601.
-    pub started: String,
-    /// The number of recipients.
-    pub total: u32,
-    /// The invitations that the mail server has accepted.
-    pub sent: u32,
-    /// The recipients who no longer needed an invitation.
-    pub skipped: u32,
-    /// The recipients who could not be invited.
-    pub failed: u32,
-    /// The reminders that the mail server has accepted.
-    pub reminders_sent: u32,
-    /// The time of the next reminder, in ISO 8601.
-    pub next_reminder: Option<String>,
-    /// The error that is delaying the job. The job retries automatically.
-    pub error: Option<String>,
-}
-
-/// An invitation job with its failures.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct InvitationJobDetails {
-    /// The job's progress.
-    pub job: InvitationJob,
-    /// The users who could not be invited.
-    pub failures: Vec<FailedInvitation>,
-}
-
-/// A user who could not be invited.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct FailedInvitation {
-    /// The login, without the realm.
-    pub username: String,
-    /// The cause, for display.
-    pub reason: String,
 }
 
 impl Client {

@@ -4,7 +4,7 @@
 use reqwest::header::{HeaderMap, SET_COOKIE};
 use serde::{Deserialize, Serialize};
 
-use crate::secret::{self, Secret};
+use tessera_proto::secret::{self, Secret};
 
 const ACCESS_COOKIE: &str = "access_token_cookie";
 const CSRF_COOKIE: &str = "csrf_access_token";

@@ -1,24 +1,9 @@
 //! The keys that sign ID tokens (Tessera only).
 
-use serde::{Deserialize, Serialize};
+use tessera_proto::SigningKey;
 
 use crate::client::Client;
 use crate::error::ClientError;
-
-/// A published signing key.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SigningKey {
-    /// The `kid` of the tokens that it signs.
-    pub id: String,
-    /// `RS256` or `ES256`.
-    pub algorithm: String,
-    /// `pending`, `active` or `retired`.
-    pub state: String,
-    /// When the key starts to sign, in Unix seconds.
-    pub signs_from: u64,
-    /// When the key is removed, in Unix seconds. `None` until it has a successor.
-    pub published_until: Option<u64>,
-}
 
 impl Client {
     /// Lists the signing keys, oldest first (`/system/getSigningKeys`).

@@ -31,7 +31,7 @@ impl Client {
     /// Installs a subscription file (`/system/setSupport`).
     ///
     /// # Errors
-    /// Transport and API errors; -311 if the file is not valid.
+    /// Code -311 if the file is not valid.
     pub async fn set_support(&self, file: &str) -> Result<(), ClientError> {
         self.post("/system/setSupport", &[("license", file)]).await.map(|_| ())
     }

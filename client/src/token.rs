@@ -10,8 +10,8 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::Reply;
-use crate::secret::Secret;
 use crate::user::UserRef;
+use tessera_proto::Secret;
 
 const SEED_PREFIX: &str = "seed://";
 
@@ -176,7 +176,7 @@ impl Client {
     /// Enrolls a token (`/admin/init`).
     ///
     /// # Errors
-    /// Returns transport and API errors. Fails with error code 1112 if the user does not exist.
+    /// Code 1112 if the user does not exist.
     pub async fn init_token(&self, request: &InitRequest) -> Result<InitResult, ClientError> {
         let owned = request.parameters();
         let parameters: Vec<(&str, &str)> =
@@ -188,7 +188,7 @@ impl Client {
     /// Returns false if the OTP is wrong.
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
+    /// Code 1102 for an unknown serial.
     pub async fn verify_token(&self, serial: &str, otp: &str) -> Result<bool, ClientError> {
         self.post("/admin/verify", &[("serial", serial), ("otp", otp)]).await?.flag()
     }
@@ -196,7 +196,7 @@ impl Client {
     /// Assigns a token to a user (`/admin/assign`), optionally with a new PIN.
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial, 1112 for an unknown user.
+    /// Code 1102 for an unknown serial, 1112 for an unknown user.
     pub async fn assign_token(
         &self,
         serial: &str,
@@ -212,7 +212,7 @@ impl Client {
     /// Unassigns a token from its owner (`/admin/unassign`).
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
+    /// Code 1102 for an unknown serial.
     pub async fn unassign_token(&self, serial: &str) -> Result<(), ClientError> {
         self.post_undoable("/admin/unassign", &[("serial", serial)]).await?.expect_true()
     }
@@ -254,7 +254,7 @@ impl Client {
     /// `email` or `sms`. Check [`LostToken::options_applied`].
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial. Also fails if the tokens have different owners.
+    /// Code 1102 for an unknown serial. Also fails if the tokens have different owners.
     pub async fn replace_lost_token(
         &self,
         serial: &str,
@@ -274,7 +274,7 @@ impl Client {
     /// Replaces the realms of a token (`/admin/tokenrealm`).
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
+    /// Code 1102 for an unknown serial.
     pub async fn set_token_realms(&self, serial: &str, realms: &[&str]) -> Result<(), ClientError> {
         let realms = realms.join(",");
         self.post_undoable("/admin/tokenrealm", &[("serial", serial), ("realms", &realms)]).await.map(|_| ())

@@ -65,7 +65,7 @@ impl Client {
     /// Removes tokens (`/admin/remove`); returns the number of tokens affected.
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
+    /// Code 1102 for an unknown serial.
     pub async fn remove_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
         Ok(self.change_tokens(TokenAction::Remove, selector).await?.count)
     }

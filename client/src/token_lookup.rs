@@ -70,7 +70,7 @@ impl Client {
     /// Finds the token whose upcoming OTPs include this one (`/admin/getSerialByOtp`).
     ///
     /// # Errors
-    /// Transport and API errors; the error code is 1200 if several tokens match.
+    /// Code 1200 if several tokens match.
     pub async fn token_by_otp(
         &self,
         otp: &str,
@@ -86,7 +86,7 @@ impl Client {
     /// there is no match.
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
+    /// Code 1102 for an unknown serial.
     pub async fn otp_moment(
         &self,
         serial: &str,
@@ -107,7 +107,7 @@ impl Client {
     /// unassigned.
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
+    /// Code 1102 for an unknown serial.
     pub async fn token_owner(&self, serial: &str) -> Result<BTreeMap<String, String>, ClientError> {
         let attributes: BTreeMap<String, Value> =
             self.get("/admin/getTokenOwner", &[("serial", serial)]).await?.into_value()?;
@@ -143,7 +143,7 @@ impl Client {
     /// Copies the PIN of one token to another (`/admin/copyTokenPin`).
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
+    /// Code 1102 for an unknown serial.
     pub async fn copy_token_pin(&self, from: &str, to: &str) -> Result<(), ClientError> {
         self.post("/admin/copyTokenPin", &[("from", from), ("to", to)]).await.map(|_| ())
     }
@@ -151,7 +151,7 @@ impl Client {
     /// Copies the owner and realms of one token to another (`/admin/copyTokenUser`).
     ///
     /// # Errors
-    /// Transport and API errors; 1102 for an unknown serial.
+    /// Code 1102 for an unknown serial.
     pub async fn copy_token_owner(&self, from: &str, to: &str) -> Result<(), ClientError> {
         self.post("/admin/copyTokenUser", &[("from", from), ("to", to)]).await.map(|_| ())
     }

@@ -1,7 +1,7 @@
 //! Undoing token changes and purging tokens (Tessera only).
 
 use reqwest::Method;
-use serde::{Deserialize, Serialize};
+use tessera_proto::{UndoBatch, UndoOperations};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -21,72 +21,6 @@ pub struct UndoFilter {
     pub since: Option<u64>,
     /// The exclusive end of the time range, in Unix seconds.
     pub before: Option<u64>,
-}
-
-/// The changes that are kept for undo.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct UndoOperations {
-    /// The newest operations first.
-    pub operations: Vec<UndoOperation>,
-    /// The number of selected changes, including those of operations beyond the limit.
-    pub changes: u64,
-    /// The number of days for which new changes are kept.
-    pub retention_days: u32,
-    /// True if new changes are not being kept, because `undo.max_changes` has been reached.
-    pub full: bool,
-}
-
-/// The changes of one kind that one command made.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct UndoOperation {
-    /// The value for [`UndoFilter::operation`].
-    pub id: String,
-    /// Who made the changes.
-    pub administrator: String,
-    /// The kind of change, as in [`UndoFilter::change`].
-    pub change: String,
-    /// The number of tokens.
-    pub tokens: u64,
-    /// The first few serials.
-    pub serials: Vec<String>,
-    /// The time of the last change, in ISO 8601.
-    pub time: String,
-    /// The time until which all of the changes are kept, in ISO 8601.
-    pub expires: String,
-}
-
-/// The result of one call to [`Client::restore_tokens`].
-#[derive(Debug, Clone, Deserialize)]
-pub struct UndoBatch {
-    /// The tokens whose selected changes were all undone.
-    pub restored: Vec<RestoredToken>,
-    /// The other tokens.
-    pub skipped: Vec<SkippedToken>,
-    /// The invitations that stay revoked. They do not count as changes.
-    #[serde(default)]
-    pub warnings: Vec<SkippedToken>,
-    /// If there are more tokens, the value of `after` for the next call.
-    pub next: Option<String>,
-}
-
-/// A token that is back in its earlier state.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct RestoredToken {
-    /// The token's serial.
-    pub serial: String,
-    /// The owner's login; empty if there is none or it is unknown.
-    pub owner: String,
-}
-
-/// A token with a change that was not undone.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct SkippedToken {
-    /// The token's serial.
-    pub serial: String,
-    /// A stable code, such as `changed` or `token_limit`.
-    pub code: String,
-    /// The cause, for display.
-    pub reason: String,
 }
 
 impl Client {
@@ -116,7 +50,7 @@ impl Client {
     /// Removes a token and its kept copies, so that it cannot be restored (`/admin/purge`).
     ///
     /// # Errors
-    /// Transport and API errors; 1102 if there is neither a token nor a copy.
+    /// Code 1102 if there is neither a token nor a copy.
     pub async fn purge_token(&self, serial: &str) -> Result<(), ClientError> {
         self.post("/admin/purge", &[("serial", serial)]).await?.expect_true()
     }

@@ -205,9 +205,6 @@ impl Client {
     }
 
     /// Returns a transaction's challenges by id (`/validate/check_status`); empty if the server reports none.
-    ///
-    /// # Errors
-    /// Transport errors and malformed replies.
     pub async fn check_status(
         &self,
         transaction_id: &str,

@@ -22,17 +22,11 @@ pub fn encode(request: &CheckRequest) -> String {
 }
 
 /// Decodes a response from [`CHECK_PATH`].
-///
-/// # Errors
-/// Errors that the server reported, and malformed replies.
 pub fn decode_check(status: u16, body: Vec<u8>) -> Result<Verdict, ClientError> {
     validate::parse_verdict(parse(CHECK_PATH, status, body)?)
 }
 
 /// Decodes a response from [`CHECK_STATUS_PATH`].
-///
-/// # Errors
-/// Errors that the server reported, and malformed replies.
 pub fn decode_check_status(
     status: u16,
     body: Vec<u8>,

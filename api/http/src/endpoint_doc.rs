@@ -5,8 +5,8 @@
 //!     .with_params(&[ONE_SERIAL, &[optional("window", Text, "search window")]]);
 //! ```
 //!
-//! The shape of a reply is derived from the type that is serialized (`#[derive(Serialize, JsonSchema)]`). A debug build
-//! panics when a handler reads an undocumented parameter.
+//! The shape of a reply is derived from the type that is serialized (`#[derive(Serialize, JsonSchema)]`). Put it in
+//! `tessera-proto` if the client reads it too. A debug build panics when a handler reads an undocumented parameter.
 //!
 //! A reply type's name becomes a class in generated clients, so it must be unique, make sense outside its module and
 //! never change. Use `#[schemars(rename = "…")]` where the Rust name does not qualify.

@@ -3,7 +3,7 @@
 mod logins;
 mod warnings;
 
-pub use logins::{OtherCallers, RecentCaller, other_callers, recent_logins};
+pub use logins::{OtherCallers, other_callers, recent_logins};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
@@ -15,9 +15,10 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::condition::user_list::{escape_group, split_groups};
 use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, GroupV1, SigningAlgorithm};
 use tessera_core::user::{ApplicationName, RadiusClientName};
+use tessera_proto as proto;
 pub use warnings::warning_text;
 
-use crate::radius_clients::{RadiusTestResult, test_result};
+use crate::radius_clients::test_result;
 
 const EVERYONE: &str = "*";
 
@@ -131,7 +132,7 @@ pub fn group_reference(record: &ApplicationV1, group: &GroupV1) -> String {
 }
 
 /// Runs a real login with the parameters `name`, `user`, `pass` and `state`.
-pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
+pub async fn run_test(call: &mut Call) -> Result<proto::RadiusTrial, Failure> {
     let request = TestApplication {
         name: call.params.required("name")?.to_owned(),
         user: call.params.required("user")?.to_owned(),

@@ -2,8 +2,6 @@
 
 pub mod wording;
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::context::Request;
@@ -12,6 +10,7 @@ use tessera_core::decide::impact::{Draft, DraftChange, Effect, EvaluateImpact, I
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
 use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
+use tessera_proto as proto;
 use tessera_texts::{Language, text};
 
 const AUDIT_ACTION: &str = "config/preview";
@@ -92,61 +91,31 @@ async fn evaluate(call: &Call, draft: Draft) -> Result<Impact, Failure> {
     }
 }
 
-/// What a change would do to the last week's logins, assuming correct credentials.
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Impact")]
-pub struct ImpactReply {
-    summary: String,
-    /// The number of people whose logins were evaluated.
-    evaluated: usize,
-    /// False if there were no logins, or some were not evaluated. Empty `groups` then do not mean "no change".
-    complete: bool,
-    groups: Vec<ImpactGroup>,
-    /// Which logins were left out.
-    notes: Vec<String>,
-}
-
-/// People whom a change affects in the same way.
-#[derive(Serialize, JsonSchema)]
-struct ImpactGroup {
-    /// `rejected`, `fewer_factors`, `admitted`, `forwarded`, `other_method`, `other_input` or `unknown`.
-    effect: &'static str,
-    application: Option<String>,
-    /// Set for a RADIUS client that belongs to no application.
-    radius_client: Option<String>,
-    message: String,
-    count: usize,
-    /// As `login@realm`. Empty for API keys.
-    users: Vec<String>,
-}
-
-impl ImpactReply {
-    #[must_use]
-    pub fn new(impact: &Impact) -> Self {
-        let language = Language::En;
-        let groups = impact.affected.iter().map(|((effect, service), people)| {
-            let (application, radius_client) = match service {
-                Service::Application(name) => (Some(name.to_string()), None),
-                Service::RadiusClient(name) => (None, Some(name.to_string())),
-                Service::Http => (None, None),
-            };
-            let named = people.iter().filter(|_| !impact.hides_names);
-            ImpactGroup {
-                effect: effect_code(*effect),
-                application,
-                radius_client,
-                message: wording::group(language, *effect, service, people.len()),
-                count: people.len(),
-                users: named.map(ToString::to_string).collect(),
-            }
-        });
-        Self {
-            summary: wording::summary(language, impact),
-            evaluated: impact.evaluated,
-            complete: impact.is_complete(),
-            groups: groups.collect(),
-            notes: impact.omissions.iter().map(|omission| wording::omission(language, omission)).collect(),
+#[must_use]
+pub fn reply(impact: &Impact) -> proto::Impact {
+    let language = Language::En;
+    let groups = impact.affected.iter().map(|((effect, service), people)| {
+        let (application, radius_client) = match service {
+            Service::Application(name) => (Some(name.to_string()), None),
+            Service::RadiusClient(name) => (None, Some(name.to_string())),
+            Service::Http => (None, None),
+        };
+        let named = people.iter().filter(|_| !impact.hides_names);
+        proto::ImpactGroup {
+            effect: effect_code(*effect).to_owned(),
+            application,
+            radius_client,
+            message: wording::group(language, *effect, service, people.len()),
+            count: people.len(),
+            users: named.map(ToString::to_string).collect(),
         }
+    });
+    proto::Impact {
+        summary: wording::summary(language, impact),
+        evaluated: impact.evaluated,
+        complete: impact.is_complete(),
+        groups: groups.collect(),
+        notes: impact.omissions.iter().map(|omission| wording::omission(language, omission)).collect(),
     }
 }
 

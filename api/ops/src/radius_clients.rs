@@ -1,7 +1,5 @@
 //! Parses and tests the settings of RADIUS clients.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
@@ -9,6 +7,7 @@ use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
 use tessera_core::decide::login::validate::Verdict;
 use tessera_core::decide::system::radius_clients::{SetRadiusClient, TestRadiusClient};
 use tessera_core::decision::Refusal;
+use tessera_proto as proto;
 
 pub fn read(params: &mut Params) -> Result<SetRadiusClient, Refusal> {
     Ok(SetRadiusClient {
@@ -24,18 +23,7 @@ pub fn read(params: &mut Params) -> Result<SetRadiusClient, Refusal> {
     })
 }
 
-/// The reply that a RADIUS client would receive.
-#[derive(Serialize, JsonSchema)]
-pub struct RadiusTestResult {
-    /// `Access-Accept`, `Access-Reject` or `Access-Challenge`.
-    pub reply: &'static str,
-    /// The reply's attributes as name-value pairs.
-    pub attributes: Vec<[String; 2]>,
-    /// The reason recorded in the audit log.
-    pub reason: String,
-}
-
-pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
+pub async fn run_test(call: &mut Call) -> Result<proto::RadiusTrial, Failure> {
     let login = RadiusLogin {
         radius_client: call.params.required("name")?.to_owned(),
         user: call.params.required("user")?.to_owned(),
@@ -47,15 +35,15 @@ pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
     call.run_as_action(ACTION, TestRadiusClient(login)).await.map(test_result)
 }
 
-pub(crate) fn test_result((verdict, reason): (Verdict, String)) -> RadiusTestResult {
+pub(crate) fn test_result((verdict, reason): (Verdict, String)) -> proto::RadiusTrial {
     let (reply, attributes) = match verdict.into() {
         RadiusAnswer::Accept(attributes) | RadiusAnswer::AcceptMsChap(attributes, _) => {
-            ("Access-Accept", attributes.into_iter().map(Into::into).collect())
+            ("Access-Accept", attributes)
         }
         RadiusAnswer::Reject => ("Access-Reject", Vec::new()),
         RadiusAnswer::Challenge { state, prompt } => {
-            ("Access-Challenge", vec![["State".to_owned(), state], ["Reply-Message".to_owned(), prompt]])
+            ("Access-Challenge", vec![("State".to_owned(), state), ("Reply-Message".to_owned(), prompt)])
         }
     };
-    RadiusTestResult { reply, attributes, reason }
+    proto::RadiusTrial { reply: reply.to_owned(), attributes, reason }
 }

@@ -105,10 +105,10 @@ fn calls_and_web_crates_do_not_depend_on_each_other() {
 }
 
 #[test]
-fn client_has_no_workspace_dependencies() {
+fn client_depends_only_on_the_wire_types() {
     let used = dependency_tree("tessera-client", "99");
     let workspace_deps: Vec<&String> = used.iter().filter(|name| name.starts_with("tessera-")).collect();
-    assert_eq!(workspace_deps, ["tessera-client"]);
+    assert_eq!(workspace_deps, ["tessera-client", "tessera-proto"]);
 }
 
 /// Each file directly under `tests/` becomes a binary of its own.

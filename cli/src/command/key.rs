@@ -47,7 +47,7 @@ pub(crate) struct Status {}
 pub(crate) struct Rotate {
     /// ID of the key to switch to [default: the newest key on the contacted node]
     #[arg(long, value_name = "NUMBER")]
-    to: Option<u64>,
+    to: Option<u32>,
 }
 
 impl Key {
@@ -74,12 +74,11 @@ fn row(status: &KeyStatus, key: &KeyState) -> Vec<String> {
         .filter(|node| node.keys.contains(&key.id))
         .map(|node| node.id.to_string())
         .collect();
-    let id = i64::try_from(key.id).unwrap_or(i64::MAX);
-    let is_current = status.current == Some(id);
+    let is_current = status.current == Some(key.id);
     let needed = match (key.needed, node_ids.is_empty()) {
         (true, _) => "yes",
         (false, true) => "no",
-        (false, false) if status.current < Some(id) => "not yet",
+        (false, false) if status.current < Some(key.id) => "not yet",
         (false, false) => "no, can be removed",
     };
     let none_as_dash = |text: String| if text.is_empty() { "-".to_owned() } else { text };
@@ -109,12 +108,12 @@ impl Rotate {
             output::line(&format!("switched to key {} from key {}", rotation.to, rotation.from));
         }
         let status = wait(client, format).await?;
-        let is_loaded = |id: u64| status.nodes.iter().any(|node| node.keys.contains(&id));
+        let is_loaded = |id: u32| status.nodes.iter().any(|node| node.keys.contains(&id));
         let old_keys =
             status.keys.iter().filter(|key| !key.needed && key.id < rotation.to && is_loaded(key.id));
-        let removable_ids: Vec<u64> = old_keys.map(|key| key.id).collect();
+        let removable_ids: Vec<u32> = old_keys.map(|key| key.id).collect();
         let mut lines = vec![format!("all secrets are encrypted with key {}", rotation.to)];
-        let advice = |id: &u64| format!("key {id} is no longer needed; remove it from every node's key file");
+        let advice = |id: &u32| format!("key {id} is no longer needed; remove it from every node's key file");
         lines.extend(removable_ids.iter().map(advice));
         let value = json!({ "current": rotation.to, "stale": 0, "removable": removable_ids });
         output::print_results(format, lines, &value)
@@ -122,13 +121,12 @@ impl Rotate {
 }
 
 /// Fetches the key status. Nodes poll their key files, so this waits briefly for them to load a newly added key.
-async fn status_after_reload(client: &Client, to: Option<u64>) -> Result<KeyStatus, ClientError> {
+async fn status_after_reload(client: &Client, to: Option<u32>) -> Result<KeyStatus, ClientError> {
     let started = Instant::now();
     loop {
         let status = client.key_status().await?;
-        let current = status.current.and_then(|id| u64::try_from(id).ok());
-        let is_target = |id: u64| to.map_or(Some(id) > current, |target| target == id);
-        let is_loaded = |id: u64| status.nodes.iter().all(|node| !node.reachable || node.keys.contains(&id));
+        let is_target = |id: u32| to.map_or(Some(id) > status.current, |target| target == id);
+        let is_loaded = |id: u32| status.nodes.iter().all(|node| !node.reachable || node.keys.contains(&id));
         if status.stale > 0
             || status.keys.iter().any(|key| is_target(key.id) && is_loaded(key.id))
             || started.elapsed() > KEY_LOAD_TIMEOUT

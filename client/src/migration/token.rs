@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use serde_json::{Map, Value};
 
-use crate::secret::{Secret, plain};
+use tessera_proto::secret::{Secret, plain};
 
 /// A token that was read from the old server, with its secrets decrypted.
 #[derive(Clone, Default, Serialize)]
@@ -18,12 +18,12 @@ pub struct MigratedToken {
     pub description: String,
     /// The seed in the format that `token init` expects: hex for OATH tokens, the password for a `pw` token, or the
     /// shared secret as text for a `radius` token.
-    #[serde(serialize_with = "optional_secret")]
+    #[serde(serialize_with = "plain::optional::serialize")]
     pub seed: Option<Secret>,
     /// Used instead of `seed` if the password of a `pw` token is hashed. `digits` must then be the password's length.
     pub password_hash: Option<ForeignHash>,
     /// The device PIN of an mOTP or OCRA token.
-    #[serde(serialize_with = "optional_secret")]
+    #[serde(serialize_with = "plain::optional::serialize")]
     pub device_pin: Option<Secret>,
     /// The PIN that the user enters with the OTP.
     pub pin: MigratedPin,
@@ -119,8 +119,4 @@ pub enum ForeignHash {
         #[serde(serialize_with = "plain::serialize")]
         pepper: Secret,
     },
-}
-
-fn optional_secret<S: Serializer>(secret: &Option<Secret>, serializer: S) -> Result<S::Ok, S::Error> {
-    secret.as_ref().map(Secret::expose).serialize(serializer)
 }

@@ -5,8 +5,6 @@
 pub(crate) mod api_keys;
 pub(crate) mod roles;
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
     Doc, Flag, Param, Secret, Text, optional, required, value, value_with_detail,
@@ -17,29 +15,24 @@ use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
 };
 use tessera_core::decide::admins::roles::HolderParams;
-
-use crate::linotp::admin::invite::InviteResponse;
+use tessera_proto as proto;
 
 const USERNAME_PARAM: Param = required("username", Text, "username");
 const PASSWORD: Param =
     required("password", Secret, "new password, at least 8 characters and not a common one");
 
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Administrator")]
-struct Admin {
-    username: String,
-}
-
-pub(crate) const LIST: Doc = Doc::new("Lists the local administrators.", &[value::<Vec<Admin>>()]);
+pub(crate) const LIST: Doc =
+    Doc::new("Lists the local administrators.", &[value::<Vec<proto::Administrator>>()]);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let admins = call.run(ListAdmins).await?;
-    let admins: Vec<Admin> = admins.iter().map(|login| Admin { username: login.to_string() }).collect();
+    let admins: Vec<proto::Administrator> =
+        admins.iter().map(|login| proto::Administrator { username: login.to_string() }).collect();
     Ok(reply::value(admins))
 }
 
 pub(crate) const ADD: Doc =
-    Doc::new("Creates a local administrator.", &[value_with_detail::<bool, InviteResponse<'_>>()])
+    Doc::new("Creates a local administrator.", &[value_with_detail::<bool, proto::TokenLink>()])
         .with_params(&[&[
             USERNAME_PARAM,
             PASSWORD,

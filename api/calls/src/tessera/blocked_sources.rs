@@ -1,7 +1,5 @@
 //! The sources that are blocked for password spraying. Tessera extension.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, required, value};
 use tessera_api_http::error::Failure;
@@ -9,37 +7,22 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::protection::spraying::UNBLOCK_ACTION;
 use tessera_core::decide::system::blocked_sources::{ListBlockedSources, UnblockSource};
+use tessera_proto as proto;
 
-#[derive(Serialize, JsonSchema)]
-struct BlockedSources {
-    /// Always true.
-    enabled: bool,
-    /// Newest first; at most 10,000.
-    sources: Vec<BlockedSource>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct BlockedSource {
-    /// An IPv4 address or an IPv6 /64.
-    source: String,
-    /// The number of users whose logins failed.
-    users: u32,
-    blocked_at: String,
-    blocked_until: String,
-}
-
-pub(crate) const LIST: Doc =
-    Doc::new("Lists the sources that are blocked for password spraying.", &[value::<BlockedSources>()]);
+pub(crate) const LIST: Doc = Doc::new(
+    "Lists the sources that are blocked for password spraying.",
+    &[value::<proto::BlockedSources>()],
+);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let list = call.run(ListBlockedSources).await?;
-    let sources = list.iter().map(|(source, block)| BlockedSource {
+    let sources = list.iter().map(|(source, block)| proto::BlockedSource {
         source: source.to_string(),
         users: block.users,
         blocked_at: timestamp(block.blocked_at),
         blocked_until: timestamp(block.expires_at),
     });
-    Ok(reply::value(BlockedSources { enabled: true, sources: sources.collect() }))
+    Ok(reply::value(proto::BlockedSources { enabled: true, sources: sources.collect() }))
 }
 
 pub(crate) const UNBLOCK: Doc = Doc::new("Lifts the block on a source.", &[value::<bool>()])

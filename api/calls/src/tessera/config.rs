@@ -1,7 +1,5 @@
 //! `/system/config/…`: the configuration history and configuration files. Tessera extension.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
     Doc, File, Flag, JsonObject, Number, Param, Text, optional, required, value,
@@ -9,13 +7,14 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::config_params::{audit_action, change_options, rollback_target};
-use tessera_api_ops::impact::{self, ImpactReply};
+use tessera_api_ops::impact;
 use tessera_core::decide::config::{
     ApplyConfig, ChangeOptions, ChangeReport, ChangeSummary, DiffConfig, ExportConfig, ItemDiff,
     ListConfigHistory, RollbackConfig,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
+use tessera_proto as proto;
 
 const DEFAULT_LIMIT: usize = 50;
 
@@ -31,105 +30,44 @@ const CHANGE_OPTIONS: &[Param] = &[
     optional("expected_version", Number, "fail unless this is the current version"),
 ];
 
-#[derive(Serialize, JsonSchema)]
-struct ConfigHistory {
-    /// The oldest version that is still available.
-    oldest: u64,
-    current: u64,
-    /// Newest first.
-    changes: Vec<ConfigChange>,
-    has_more: bool,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct ConfigChange {
-    /// The version that the change created.
-    version: u64,
-    /// RFC 3339, in UTC.
-    time: String,
-    /// Empty if no administrator made the change; `null` if the caller may not read the audit log.
-    administrator: Option<String>,
-    /// `null` if the caller may not read the audit log.
-    client: Option<String>,
-    action: String,
-    /// Up to five of the changed items.
-    first_items: Vec<String>,
-    item_count: u64,
-}
-
-impl From<ChangeSummary> for ConfigChange {
-    fn from(change: ChangeSummary) -> Self {
-        let ChangeSummary { version, at, administrator, client, action, first_items, item_count } = change;
-        Self { version, time: at.format("%FT%TZ"), administrator, client, action, first_items, item_count }
+fn change(change: ChangeSummary) -> proto::ConfigChange {
+    let ChangeSummary { version, at, administrator, client, action, first_items, item_count } = change;
+    proto::ConfigChange {
+        version,
+        time: at.format("%FT%TZ"),
+        administrator,
+        client,
+        action,
+        first_items,
+        item_count,
     }
 }
 
-#[derive(Serialize, JsonSchema)]
-struct ConfigDiff {
-    from: u64,
-    to: u64,
-    /// Set if the difference is a single change.
-    change: Option<ConfigChange>,
-    items: Vec<ConfigItemDiff>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct ConfigItemDiff {
-    /// The section and name, such as `policies.vpn`.
-    item: String,
-    /// `added`, `changed` or `removed`.
-    operation: &'static str,
-    fields: Vec<ConfigFieldDiff>,
-}
-
-/// A changed field. Secrets are masked, so both sides may be equal.
-#[derive(Serialize, JsonSchema)]
-struct ConfigFieldDiff {
-    name: String,
-    before: Option<String>,
-    after: Option<String>,
-}
-
-impl From<ItemDiff> for ConfigItemDiff {
-    fn from(ItemDiff { item, operation, fields }: ItemDiff) -> Self {
-        let fields = fields.into_iter().map(|field| ConfigFieldDiff {
-            name: field.name,
-            before: field.before,
-            after: field.after,
-        });
-        Self { item, operation: operation.name(), fields: fields.collect() }
-    }
-}
-
-#[derive(Serialize, JsonSchema)]
-struct ConfigReport {
-    dry_run: bool,
-    /// The version after the request.
-    version: u64,
-    /// Empty if nothing changes.
-    items: Vec<ConfigItemDiff>,
-    warnings: Vec<String>,
-    /// Only for a dry run that changes something.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    impact: Option<ImpactReply>,
+fn item_diff(ItemDiff { item, operation, fields }: ItemDiff) -> proto::ConfigItemDiff {
+    let fields = fields.into_iter().map(|field| proto::ConfigFieldDiff {
+        name: field.name,
+        before: field.before,
+        after: field.after,
+    });
+    proto::ConfigItemDiff { item, operation: operation.name().to_owned(), fields: fields.collect() }
 }
 
 fn report(
     ChangeReport { version, items, warnings }: ChangeReport,
     dry_run: bool,
-    impact: Option<ImpactReply>,
+    impact: Option<proto::Impact>,
 ) -> Reply {
-    reply::value(ConfigReport {
+    reply::value(proto::ConfigReport {
         dry_run,
         version,
-        items: items.into_iter().map(Into::into).collect(),
+        items: items.into_iter().map(item_diff).collect(),
         warnings,
         impact,
     })
 }
 
-pub(crate) const HISTORY: Doc = Doc::new("Lists changes to the configuration.", &[value::<ConfigHistory>()])
-    .with_params(&[&[
+pub(crate) const HISTORY: Doc =
+    Doc::new("Lists changes to the configuration.", &[value::<proto::ConfigHistory>()]).with_params(&[&[
         optional("item", Text, "only changes to items whose path contains this text, such as `policies.vpn`"),
         optional("before", Number, "only changes below this version"),
         optional("limit", Number, "maximum number of changes; 50 by default"),
@@ -142,8 +80,8 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
         limit: call.params.number("limit")?.unwrap_or(DEFAULT_LIMIT),
     };
     let page = call.run(request).await?;
-    let changes = page.changes.into_iter().map(Into::into).collect();
-    Ok(reply::value(ConfigHistory {
+    let changes = page.changes.into_iter().map(change).collect();
+    Ok(reply::value(proto::ConfigHistory {
         oldest: page.oldest,
         current: page.current,
         changes,
@@ -152,20 +90,27 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DIFF: Doc =
-    Doc::new("Compares two versions of the configuration.", &[value::<ConfigDiff>()]).with_params(&[&[
-        optional("from", Number, "defaults to the version before `to`"),
-        optional("to", Number, "defaults to the current version"),
-    ]]);
+    Doc::new("Compares two versions of the configuration.", &[value::<proto::ConfigDiff>()]).with_params(&[
+        &[
+            optional("from", Number, "defaults to the version before `to`"),
+            optional("to", Number, "defaults to the current version"),
+        ],
+    ]);
 
 pub(crate) async fn diff(call: Call) -> Result<Reply, Failure> {
     let diff =
         call.run(DiffConfig { from: call.params.number("from")?, to: call.params.number("to")? }).await?;
-    let items = diff.items.into_iter().map(Into::into).collect();
-    Ok(reply::value(ConfigDiff { from: diff.from, to: diff.to, change: diff.change.map(Into::into), items }))
+    let items = diff.items.into_iter().map(item_diff).collect();
+    Ok(reply::value(proto::ConfigDiff {
+        from: diff.from,
+        to: diff.to,
+        change: diff.change.map(change),
+        items,
+    }))
 }
 
 pub(crate) const ROLLBACK: Doc =
-    Doc::new("Restores an earlier configuration, as a new version.", &[value::<ConfigReport>()])
+    Doc::new("Restores an earlier configuration, as a new version.", &[value::<proto::ConfigReport>()])
         .with_params(&[
             &[
                 optional("version", Number, "the version to restore"),
@@ -181,7 +126,7 @@ pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
     impact::check_factors(&call, request, options).await?;
     let changes = call.run_as_action(audit_action("config/rollback", options), request).await?;
     let impact = impact::of_rollback(&call, request, &changes).await?;
-    Ok(report(changes, options.dry_run, impact.as_ref().map(ImpactReply::new)))
+    Ok(report(changes, options.dry_run, impact.as_ref().map(impact::reply)))
 }
 
 pub(crate) const EXPORT: Doc =
@@ -193,7 +138,7 @@ pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const APPLY: Doc =
-    Doc::new("Applies a configuration in one transaction.", &[value::<ConfigReport>()])
+    Doc::new("Applies a configuration in one transaction.", &[value::<proto::ConfigReport>()])
         .with_params(&[
             &[
                 required(
@@ -223,7 +168,7 @@ pub(crate) async fn apply(mut call: Call) -> Result<Reply, Failure> {
         .then(|| ApplyConfig { options: ChangeOptions { dry_run: false, ..options }, ..request.clone() });
     let changes = call.run_as_action(audit_action("config/apply", options), request).await?;
     let impact = match draft.filter(|_| !changes.items.is_empty()) {
-        Some(draft) => Some(ImpactReply::new(&impact::preview(&call, draft).await?.1)),
+        Some(draft) => Some(impact::reply(&impact::preview(&call, draft).await?.1)),
         None => None,
     };
     Ok(report(changes, options.dry_run, impact))

@@ -11,11 +11,12 @@ use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::audit::gap::AuditGap;
+use tessera_api_ops::audit::gap;
 use tessera_api_ops::audit::search_failure;
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 use tessera_node::audit::signing::SignAuditError;
+use tessera_proto as proto;
 
 /// The allowed timeouts for a state comparison, in seconds. The maximum is below the request timeout.
 const TIMEOUT_RANGE: std::ops::RangeInclusive<u64> = 1..=15;
@@ -59,32 +60,13 @@ pub(crate) async fn get_state_digests(call: Call) -> Result<Reply, Failure> {
     }))
 }
 
-#[derive(Serialize, JsonSchema)]
-struct NodeComparison {
-    id: u64,
-    /// `null` if the node did not respond in time.
-    index: Option<u64>,
-    digest: Option<String>,
-    equal: bool,
-}
-
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "StateComparison")]
-struct Comparison {
-    node: u64,
-    /// Whether all responding nodes have the same state as this node.
-    equal: bool,
-    /// Whether all nodes responded.
-    complete: bool,
-    nodes: Vec<NodeComparison>,
-}
-
-pub(crate) const COMPARE: Doc = Doc::new("Compares state across all nodes.", &[value::<Comparison>()])
-    .with_params(&[&[optional("limit", Number, "seconds to wait for slow nodes")]])
-    .notes(
-        "Creates a checkpoint and waits up to `limit` seconds (1 to 15) for each node's digest. \
+pub(crate) const COMPARE: Doc =
+    Doc::new("Compares state across all nodes.", &[value::<proto::StateComparison>()])
+        .with_params(&[&[optional("limit", Number, "seconds to wait for slow nodes")]])
+        .notes(
+            "Creates a checkpoint and waits up to `limit` seconds (1 to 15) for each node's digest. \
          `complete` is true if all nodes have answered.",
-    );
+        );
 
 /// Creates a checkpoint and compares the state of all nodes at that point. Waits up to `limit` seconds.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
@@ -92,56 +74,21 @@ pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
     let limit = number_param(&call, "limit")?.unwrap_or(DEFAULT_TIMEOUT_SECS);
     let limit = Duration::from_secs(limit.clamp(*TIMEOUT_RANGE.start(), *TIMEOUT_RANGE.end()));
     let states = store.compare_states(limit).await.map_err(RunError::from)?;
-    let nodes: Vec<NodeComparison> = states
+    let nodes: Vec<proto::ComparedState> = states
         .into_iter()
-        .map(|state| NodeComparison {
+        .map(|state| proto::ComparedState {
             id: state.node,
             index: state.checkpoint.map(|checkpoint| checkpoint.index),
             digest: state.checkpoint.map(|checkpoint| HEXLOWER.encode(&checkpoint.digest)),
             equal: state.equal,
         })
         .collect();
-    Ok(reply::value(Comparison {
+    Ok(reply::value(proto::StateComparison {
         node: store.status().node_id,
         equal: nodes.iter().all(|node| node.equal || node.index.is_none()),
         complete: nodes.iter().all(|node| node.index.is_some()),
         nodes,
     }))
-}
-
-#[derive(Serialize, JsonSchema)]
-struct ChainPosition {
-    row: u64,
-    hash: String,
-}
-
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "ChainError")]
-struct ChainErrorReport {
-    row: u64,
-    text: String,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct AuditVerification {
-    node: u64,
-    /// The last row removed by retention.
-    anchor: ChainPosition,
-    /// The newest row according to the replicated state.
-    head: ChainPosition,
-    /// The last row verified.
-    verified: ChainPosition,
-    /// The number of valid signatures in this batch.
-    signatures: u64,
-    /// The last row covered by a signature; 0 if there is none.
-    signed: u64,
-    fault: Option<ChainErrorReport>,
-    /// The recorded gaps in the whole log. Verification continues after them.
-    gaps: Vec<AuditGap>,
-    /// Whether `fault` merely names the first of `gaps`. The last batch does that if nothing else is wrong.
-    fault_is_gap: bool,
-    /// Whether verification is finished. If not, call again from the row after `verified`.
-    complete: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -154,7 +101,7 @@ struct Row {
 
 pub(crate) const CHECK_AUDIT_LOG: Doc = Doc::new(
     "Verifies a batch of rows in this node's audit log.",
-    &[value::<AuditVerification>(), value::<Row>()],
+    &[value::<proto::AuditVerification>(), value::<Row>()],
 )
 .with_params(&[&[
     optional("from", Number, "first row to verify"),
@@ -179,12 +126,12 @@ pub(crate) async fn check_audit_log(call: Call) -> Result<Reply, Failure> {
     let audit =
         call.shared.node.verify_audit(from, BATCH_ROWS).await.map_err(|error| read_failure(&error))?;
     let check = audit.chain;
-    let broken = check.error.map(|cause| ChainErrorReport { row: cause.row(), text: cause.to_string() });
+    let broken = check.error.map(|cause| proto::ChainFault { row: cause.row(), text: cause.to_string() });
     let signature_error =
-        audit.error.map(|cause| ChainErrorReport { row: cause.row(), text: cause.to_string() });
+        audit.error.map(|cause| proto::ChainFault { row: cause.row(), text: cause.to_string() });
     let complete = check.is_complete() || signature_error.is_some();
     let gap = audit.gaps.first().filter(|_| complete && broken.is_none() && signature_error.is_none());
-    Ok(reply::value(AuditVerification {
+    let check = proto::HistoryCheck {
         node,
         anchor: position(check.anchor.number, &check.anchor.hash),
         head: position(check.head.number, &check.head.hash),
@@ -195,11 +142,11 @@ pub(crate) async fn check_audit_log(call: Call) -> Result<Reply, Failure> {
         // the rows that it covers.
         fault: broken
             .or(signature_error)
-            .or(gap.map(|gap| ChainErrorReport { row: gap.first, text: gap.to_string() })),
-        gaps: audit.gaps.iter().map(AuditGap::from).collect(),
-        fault_is_gap: gap.is_some(),
+            .or(gap.map(|gap| proto::ChainFault { row: gap.first, text: gap.to_string() })),
         complete,
-    }))
+    };
+    let gaps = audit.gaps.iter().map(gap::reply).collect();
+    Ok(reply::value(proto::AuditVerification { check, gaps, fault_is_gap: gap.is_some() }))
 }
 
 pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit log.", &[value::<bool>()]);
@@ -221,8 +168,8 @@ pub(crate) async fn sign_audit_log(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(true))
 }
 
-fn position(row: u64, hash: &[u8]) -> ChainPosition {
-    ChainPosition { row, hash: HEXLOWER.encode(hash) }
+fn position(row: u64, hash: &[u8]) -> proto::ChainPlace {
+    proto::ChainPlace { row, hash: HEXLOWER.encode(hash) }
 }
 
 fn read_failure(error: &dyn std::error::Error) -> Failure {

@@ -1,37 +1,15 @@
 //! `GET /admin/grouplist`: lists directory groups.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::rollout::group_list::ListGroups;
 use tessera_core::resolver::roster::Freshness;
-use tessera_core::user::ResolverName;
-
-#[derive(Serialize, JsonSchema)]
-struct DirectoryGroupList<'a> {
-    groups: Vec<DirectoryGroup<'a>>,
-    unavailable_resolvers: Vec<&'a str>,
-    /// The resolvers that listed only some users or groups. Their member counts are lower bounds.
-    truncated_resolvers: Vec<&'a str>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct DirectoryGroup<'a> {
-    name: &'a str,
-    resolver: &'a str,
-    /// Survives a rename if the directory has stable IDs.
-    id: &'a str,
-    /// In LDAP, the DN.
-    full_name: &'a str,
-    /// Includes the members of nested groups.
-    members: usize,
-}
+use tessera_proto as proto;
 
 pub(crate) const LIST: Doc =
-    Doc::new("Lists directory groups with their member counts.", &[value::<DirectoryGroupList<'_>>()])
+    Doc::new("Lists directory groups with their member counts.", &[value::<proto::GroupList>()])
         .notes("Requires the `userlist` permission. Tessera extension.")
         .with_params(&[&[
             optional("realm", Text, "omit for all permitted realms"),
@@ -44,16 +22,16 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let freshness =
         if call.params.flag("refresh")? == Some(true) { Freshness::Current } else { Freshness::Cached };
     let list = call.run(ListGroups { realm, freshness }).await?;
-    let groups = list.groups.iter().map(|listed| DirectoryGroup {
-        name: &listed.group.name,
-        resolver: listed.group.resolver.as_str(),
-        id: &listed.group.id,
-        full_name: &listed.full_name,
+    let groups = list.groups.iter().map(|listed| proto::DirectoryGroup {
+        name: listed.group.name.to_string(),
+        resolver: listed.group.resolver.to_string(),
+        id: listed.group.id.to_string(),
+        full_name: listed.full_name.to_string(),
         members: listed.members,
     });
-    Ok(reply::value(DirectoryGroupList {
+    Ok(reply::value(proto::GroupList {
         groups: groups.collect(),
-        unavailable_resolvers: list.unavailable_resolvers.iter().map(ResolverName::as_str).collect(),
-        truncated_resolvers: list.truncated_resolvers.iter().map(ResolverName::as_str).collect(),
+        unavailable_resolvers: list.unavailable_resolvers.iter().map(ToString::to_string).collect(),
+        truncated_resolvers: list.truncated_resolvers.iter().map(ToString::to_string).collect(),
     }))
 }

@@ -7,16 +7,17 @@ use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, Text, optional, required,
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::config_params::{STRICT, checked, set_policy_request};
-use tessera_api_ops::impact::{self, ImpactReply};
+use tessera_api_ops::impact;
 use tessera_core::decide::system::policy::{DelPolicy, SetPolicy};
 use tessera_core::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
 use tessera_core::decision::Refusal;
+use tessera_proto as proto;
 
 const CHANGES: &[&str] = &["setPolicy", "delPolicy", "setRealm", "delRealm", "setDefaultRealm"];
 
 pub(crate) const PREVIEW: Doc = Doc::new(
     "Evaluates a change to policies or realms against the last week's logins. Changes nothing.",
-    &[value::<ImpactReply>()],
+    &[value::<proto::Impact>()],
 )
 .with_params(&[&[
     required("change", OneOf(CHANGES), "the call to preview"),
@@ -62,6 +63,6 @@ pub(crate) async fn preview(call: Call) -> Result<Reply, Failure> {
     };
     match missing {
         Some(kind) => Err(Refusal::NotFound(format!("{kind} not found").into()).into()),
-        None => Ok(reply::value(ImpactReply::new(&impact))),
+        None => Ok(reply::value(impact::reply(&impact))),
     }
 }

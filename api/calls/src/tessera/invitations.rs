@@ -1,7 +1,5 @@
 //! `/admin/invitations`: jobs that email enrollment links to many users.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, Number, OneOf, Param, Text, optional, required, value};
 use tessera_api_http::error::Failure;
@@ -11,72 +9,35 @@ use tessera_core::audit::search::timestamp;
 use tessera_core::decide::rollout::invitations::{JobChange, ListInvitationJobs, ShowInvitationJob};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InvitationJobV1, JobPhase};
+use tessera_proto as proto;
 
 use super::user_status::FILTER;
 
-#[derive(Serialize, JsonSchema)]
-struct InvitationJob<'a> {
-    id: u32,
-    realm: &'a str,
-    group: &'a str,
-    token_type: &'static str,
-    /// `inviting`, `waiting`, `reminding`, `revoking` or `finished`.
-    phase: &'static str,
-    cancelled: bool,
-    started: String,
-    started_by: &'a str,
-    /// Emails per minute.
-    rate: u32,
-    total: u32,
-    sent: u32,
-    /// Users who had a token or another link by the time the job reached them.
-    skipped: u32,
-    failed: u32,
-    reminders_sent: u32,
-    next_reminder: Option<String>,
-    /// The error that is delaying the job. The job retries automatically.
-    error: Option<&'a str>,
-}
-
-impl<'a> InvitationJob<'a> {
-    fn new(job: &'a InvitationJobV1) -> Self {
-        Self {
-            id: job.id,
-            realm: job.realm.as_str(),
-            group: &job.group,
-            token_type: job.options.token_type.name(),
-            phase: match job.phase {
-                JobPhase::Inviting => "inviting",
-                JobPhase::Waiting => "waiting",
-                JobPhase::Reminding => "reminding",
-                JobPhase::Revoking => "revoking",
-                JobPhase::Finished => "finished",
-            },
-            cancelled: job.is_cancelled,
-            started: timestamp(job.started_at),
-            started_by: &job.started_by,
-            rate: job.options.emails_per_minute,
-            total: job.progress.total,
-            sent: job.progress.sent,
-            skipped: job.progress.skipped,
-            failed: job.progress.failed,
-            reminders_sent: job.progress.reminders_sent,
-            next_reminder: job.next_reminder_at().map(timestamp),
-            error: job.last_error.as_deref(),
-        }
+fn summary(job: &InvitationJobV1) -> proto::InvitationJob {
+    proto::InvitationJob {
+        id: job.id,
+        realm: job.realm.to_string(),
+        group: job.group.to_string(),
+        token_type: job.options.token_type.name().to_owned(),
+        phase: match job.phase {
+            JobPhase::Inviting => proto::InvitationPhase::Inviting,
+            JobPhase::Waiting => proto::InvitationPhase::Waiting,
+            JobPhase::Reminding => proto::InvitationPhase::Reminding,
+            JobPhase::Revoking => proto::InvitationPhase::Revoking,
+            JobPhase::Finished => proto::InvitationPhase::Finished,
+        },
+        cancelled: job.is_cancelled,
+        started: timestamp(job.started_at),
+        started_by: job.started_by.to_string(),
+        rate: job.options.emails_per_minute,
+        total: job.progress.total,
+        sent: job.progress.sent,
+        skipped: job.progress.skipped,
+        failed: job.progress.failed,
+        reminders_sent: job.progress.reminders_sent,
+        next_reminder: job.next_reminder_at().map(timestamp),
+        error: job.last_error.as_deref().map(str::to_owned),
     }
-}
-
-#[derive(Serialize, JsonSchema)]
-struct InvitationJobDetails<'a> {
-    job: InvitationJob<'a>,
-    failures: Vec<FailedInvitation<'a>>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct FailedInvitation<'a> {
-    username: &'a str,
-    reason: String,
 }
 
 const ID: &[Param] = &[required("id", Number, "ID of the job")];
@@ -86,7 +47,7 @@ fn job_id(call: &Call) -> Result<u32, Refusal> {
 }
 
 pub(crate) const START: Doc =
-    Doc::new("Starts emailing enrollment links to the users who have no token and no valid link.", &[value::<InvitationJob<'_>>()])
+    Doc::new("Starts emailing enrollment links to the users who have no token and no valid link.", &[value::<proto::InvitationJob>()])
         .notes("Requires `selfservice.url`, an email provider, and permission to list users, see tokens and enroll this token type. Tessera extension.")
         .with_params(&[
             &[required("realm", Text, "the realm whose users are invited")],
@@ -103,50 +64,47 @@ pub(crate) const START: Doc =
 
 pub(crate) async fn start(call: Call) -> Result<Reply, Failure> {
     let job = invitations::start(&call).await?;
-    Ok(reply::value(InvitationJob::new(&job)))
+    Ok(reply::value(summary(&job)))
 }
 
 pub(crate) const LIST: Doc =
-    Doc::new("Lists the invitation jobs, newest first.", &[value::<Vec<InvitationJob<'_>>>()]);
+    Doc::new("Lists the invitation jobs, newest first.", &[value::<Vec<proto::InvitationJob>>()]);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let jobs = call.run(ListInvitationJobs).await?;
-    Ok(reply::value(jobs.iter().map(|job| InvitationJob::new(job)).collect::<Vec<_>>()))
+    Ok(reply::value(jobs.iter().map(|job| summary(job)).collect::<Vec<_>>()))
 }
 
 pub(crate) const SHOW: Doc = Doc::new(
     "Returns an invitation job and the users that it could not invite.",
-    &[value::<InvitationJobDetails<'_>>()],
+    &[value::<proto::InvitationJobDetails>()],
 )
 .with_params(&[ID]);
 
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let details = call.run(ShowInvitationJob { id: job_id(&call)? }).await?;
-    let failures = details
-        .failures
-        .iter()
-        .map(|(username, reason)| FailedInvitation { username, reason: reason.to_string() });
-    Ok(reply::value(InvitationJobDetails {
-        job: InvitationJob::new(&details.job),
-        failures: failures.collect(),
-    }))
+    let failures = details.failures.iter().map(|(username, reason)| proto::FailedInvitation {
+        username: username.to_string(),
+        reason: reason.to_string(),
+    });
+    Ok(reply::value(proto::InvitationJobDetails { job: summary(&details.job), failures: failures.collect() }))
 }
 
 pub(crate) const REMIND: Doc =
-    Doc::new("Sends a job's unused links again.", &[value::<InvitationJob<'_>>()]).with_params(&[ID]);
+    Doc::new("Sends a job's unused links again.", &[value::<proto::InvitationJob>()]).with_params(&[ID]);
 
 pub(crate) async fn remind(call: Call) -> Result<Reply, Failure> {
     let job = invitations::change(&call, job_id(&call)?, JobChange::Remind).await?;
-    Ok(reply::value(InvitationJob::new(&job)))
+    Ok(reply::value(summary(&job)))
 }
 
 pub(crate) const CANCEL: Doc =
-    Doc::new("Stops a job's invitations and reminders.", &[value::<InvitationJob<'_>>()])
+    Doc::new("Stops a job's invitations and reminders.", &[value::<proto::InvitationJob>()])
         .with_params(&[ID, &[optional("revoke", Flag, "also revoke the links that have not been used")]]);
 
 pub(crate) async fn cancel(call: Call) -> Result<Reply, Failure> {
     let change =
         if call.params.flag("revoke")? == Some(true) { JobChange::Revoke } else { JobChange::Cancel };
     let job = invitations::change(&call, job_id(&call)?, change).await?;
-    Ok(reply::value(InvitationJob::new(&job)))
+    Ok(reply::value(summary(&job)))
 }

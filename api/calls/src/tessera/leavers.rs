@@ -1,7 +1,5 @@
 //! `/system/leavers`: the job that retires orphaned and unused tokens.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
@@ -12,70 +10,18 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::{DirectoryProblem, PlanId};
 use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::ResolverSpec;
+use tessera_proto as proto;
 
-#[derive(Serialize, JsonSchema)]
-struct LeaversStatus<'a> {
-    /// Whether the job runs daily.
-    enabled: bool,
-    /// Whether a requested run has yet to finish.
-    pending: bool,
-    /// Since when login times have been recorded.
-    recording_since: Option<String>,
-    last_run: Option<LeaversRun<'a>>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct LeaversRun<'a> {
-    finished: String,
-    /// Whether the run changed nothing because it needs approval.
-    halted: bool,
-    assigned_tokens: u64,
-    planned: u64,
-    disabled: u64,
-    removed: u64,
-    skipped_resolvers: Vec<SkippedResolver<'a>>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct SkippedResolver<'a> {
-    resolver: &'a str,
-    /// `unavailable`, `truncated`, `empty` or `undefined`.
-    problem: &'static str,
-}
-
-fn skipped(spec: &ResolverSpec, problem: DirectoryProblem) -> SkippedResolver<'_> {
-    SkippedResolver { resolver: name_of(spec), problem: problem.name() }
-}
-
-#[derive(Serialize, JsonSchema)]
-struct LeaversPlan<'a> {
-    id: String,
-    needs_approval: bool,
-    assigned_tokens: u64,
-    changes: Vec<LeaverChange<'a>>,
-    skipped_resolvers: Vec<SkippedResolver<'a>>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct LeaverChange<'a> {
-    serial: &'a str,
-    /// `disable`, `remove`, or `keep` if the owner is back.
-    action: &'static str,
-    /// `orphaned` or `unused`.
-    reason: &'static str,
-    resolver: &'a str,
-    user_id: &'a str,
-    username: Option<&'a str>,
-    /// The last known name of an owner who has left.
-    former_username: Option<&'a str>,
+fn skipped(spec: &ResolverSpec, problem: DirectoryProblem) -> proto::SkippedResolver {
+    proto::SkippedResolver { resolver: name_of(spec).to_owned(), problem: problem.name().to_owned() }
 }
 
 pub(crate) const STATUS: Doc =
-    Doc::new("Returns the state of the leavers job.", &[value::<LeaversStatus<'_>>()]);
+    Doc::new("Returns the state of the leavers job.", &[value::<proto::LeaversStatus>()]);
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     let (enabled, job) = call.run(ShowStatus).await?;
-    let last_run = job.last_run.as_ref().map(|run| LeaversRun {
+    let last_run = job.last_run.as_ref().map(|run| proto::LeaversRun {
         finished: timestamp(run.at),
         halted: run.is_halted,
         assigned_tokens: run.assigned_tokens,
@@ -89,7 +35,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
             .collect(),
     });
     let recording_since = job.recording_since.map(timestamp);
-    Ok(reply::value(LeaversStatus {
+    Ok(reply::value(proto::LeaversStatus {
         enabled,
         pending: job.requested_at.is_some(),
         recording_since,
@@ -98,23 +44,23 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const PLAN: Doc =
-    Doc::new("Lists what the leavers job would change now.", &[value::<LeaversPlan<'_>>()])
+    Doc::new("Lists what the leavers job would change now.", &[value::<proto::LeaversPlan>()])
         .notes("Also requires permission to see the tokens of all realms. Tessera extension.")
         .listing();
 
 pub(crate) async fn plan(call: Call) -> Result<Reply, Failure> {
     call.run(AuthorizePlan).await?;
     let plan = call.shared.node.plan_leavers(None).await??;
-    let changes = plan.changes.iter().map(|change| LeaverChange {
-        serial: change.token.serial.as_str(),
-        action: change.step.name(),
-        reason: change.reason.name(),
-        resolver: name_of(&change.token.owner.resolver),
-        user_id: change.token.owner.user_id.as_str(),
-        username: change.login.as_deref(),
-        former_username: change.former_login.as_deref(),
+    let changes = plan.changes.iter().map(|change| proto::LeaverChange {
+        serial: change.token.serial.to_string(),
+        action: change.step.name().to_owned(),
+        reason: change.reason.name().to_owned(),
+        resolver: name_of(&change.token.owner.resolver).to_owned(),
+        user_id: change.token.owner.user_id.to_string(),
+        username: change.login.as_deref().map(str::to_owned),
+        former_username: change.former_login.as_deref().map(str::to_owned),
     });
-    Ok(reply::value(LeaversPlan {
+    Ok(reply::value(proto::LeaversPlan {
         id: plan.id().to_string(),
         needs_approval: plan.needs_approval(),
         assigned_tokens: plan.assigned_tokens(),

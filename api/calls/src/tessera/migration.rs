@@ -3,8 +3,6 @@
 pub(crate) mod progress;
 pub(crate) mod users;
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, File, Flag, Param, Text, optional, required, value};
@@ -20,6 +18,7 @@ use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::decide::migration::tokens::MigrateTokens;
 use tessera_core::decision::Refusal;
 use tessera_node::run_blocking;
+use tessera_proto::migration as proto;
 
 const MIB: usize = 1024 * 1024;
 const TOKEN_LIMITS: BatchLimits = BatchLimits { items: 500, mebibytes: 16 };
@@ -37,31 +36,12 @@ struct BatchLimits {
     mebibytes: usize,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct MigrationResult {
-    /// The serial, login or policy name.
-    name: String,
-    /// `created`, `updated`, `unchanged`, `changed_in_tessera`, `deleted_in_tessera` or `failed`.
-    outcome: &'static str,
-    /// The cause of a failure.
-    error: Option<String>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct TokenComparison {
-    serial: String,
-    /// `equal`, `behind`, `different`, `missing`, `deleted_in_tessera` or `failed`.
-    state: &'static str,
-    /// The names of the fields that differ.
-    differences: Vec<&'static str>,
-    /// The cause of a failure.
-    error: Option<String>,
-}
-
-pub(crate) const TOKENS: Doc =
-    Doc::new("Creates or updates up to 500 tokens from another server.", &[value::<Vec<MigrationResult>>()])
-        .notes(
-            "Counters only move forward. Changes and deletions that were made in Tessera are kept.\n\n\
+pub(crate) const TOKENS: Doc = Doc::new(
+    "Creates or updates up to 500 tokens from another server.",
+    &[value::<Vec<proto::MigrationResult>>()],
+)
+.notes(
+    "Counters only move forward. Changes and deletions that were made in Tessera are kept.\n\n\
              `file` is a JSON array of at most 16 MiB. It contains secrets, so send it only over HTTPS. A \
              token has `serial`, `token_type`, `description`, `active`, `created_at`, `seed` (hex), \
              `device_pin`, `pin`, `owner` (`resolver` and `user_id`), `realms`, `digits`, `count_window`, \
@@ -71,9 +51,9 @@ pub(crate) const TOKENS: Doc =
              `pin` is `\"unset\"`, `{\"plain\": PIN}` or `{\"hashed\": HASH}`, and a `pw` token may have \
              `\"password_hash\": HASH` instead of `seed`. `HASH` is `{\"salted_sha256\": {\"salt\": HEX, \
              \"digest\": HEX}}` or `{\"crypt\": {\"hash\": \"$argon2id$…\", \"pepper\": \"\"}}`.",
-        )
-        .with_params(&[&[FILE, DRY_RUN]])
-        .upload();
+)
+.with_params(&[&[FILE, DRY_RUN]])
+.upload();
 
 pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
     let tokens: Vec<SourceToken> = read_batch(&call.params, &TOKEN_LIMITS)?;
@@ -88,7 +68,7 @@ pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const COMPARE: Doc = Doc::new(
     "Compares up to 500 tokens from another server with their migrated copies.",
-    &[value::<Vec<TokenComparison>>()],
+    &[value::<Vec<proto::TokenComparison>>()],
 )
 .with_params(&[&[FILE]])
 .upload()
@@ -103,10 +83,17 @@ pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
     let comparisons = call.run(CompareTokens(tokens)).await?;
     let rows = serials.into_iter().zip(comparisons).map(|(serial, comparison)| {
         let fields = if let Comparison::Different(fields) = &comparison { fields.as_slice() } else { &[] };
-        TokenComparison {
+        proto::TokenComparison {
             serial,
-            state: comparison.name(),
-            differences: fields.iter().map(|field| field.name()).collect(),
+            state: match comparison {
+                Comparison::Equal => proto::ComparisonState::Equal,
+                Comparison::Behind => proto::ComparisonState::Behind,
+                Comparison::Different(_) => proto::ComparisonState::Different,
+                Comparison::Missing => proto::ComparisonState::Missing,
+                Comparison::DeletedInTessera => proto::ComparisonState::DeletedInTessera,
+                Comparison::Failed(_) => proto::ComparisonState::Failed,
+            },
+            differences: fields.iter().map(|field| field.name().to_owned()).collect(),
             error: if let Comparison::Failed(refusal) = &comparison {
                 Some(refusal.to_string())
             } else {
@@ -119,7 +106,7 @@ pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const ADMINS: Doc = Doc::new(
     "Creates local administrators with another server's password hashes.",
-    &[value::<Vec<MigrationResult>>()],
+    &[value::<Vec<proto::MigrationResult>>()],
 )
 .with_params(&[&[
     FILE,
@@ -143,15 +130,17 @@ pub(crate) async fn admins(call: Call) -> Result<Reply, Failure> {
     Ok(results(logins, call.run(request).await?))
 }
 
-pub(crate) const POLICIES: Doc =
-    Doc::new("Writes another server's policies in one transaction.", &[value::<Vec<MigrationResult>>()])
-        .notes(
-            "Nothing is written if any policy fails, or if the policies would lock the caller out. `file` is \
+pub(crate) const POLICIES: Doc = Doc::new(
+    "Writes another server's policies in one transaction.",
+    &[value::<Vec<proto::MigrationResult>>()],
+)
+.notes(
+    "Nothing is written if any policy fails, or if the policies would lock the caller out. `file` is \
              a JSON array of up to 2,000 policies and 1 MiB. Each has `name`, `scope`, `action`, `realm`, \
              `active`, and optionally `user`, `client` and `time`.",
-        )
-        .with_params(&[&[FILE, DRY_RUN]])
-        .upload();
+)
+.with_params(&[&[FILE, DRY_RUN]])
+.upload();
 
 pub(crate) async fn policies(call: Call) -> Result<Reply, Failure> {
     let policies: Vec<SourcePolicy> = read_batch(&call.params, &POLICY_LIMITS)?;
@@ -214,9 +203,16 @@ fn split_by_size(tokens: Vec<SourceToken>) -> Vec<Vec<SourceToken>> {
 }
 
 fn results(names: Vec<String>, outcomes: Vec<Outcome>) -> Reply {
-    let rows = names.into_iter().zip(outcomes).map(|(name, outcome)| MigrationResult {
+    let rows = names.into_iter().zip(outcomes).map(|(name, outcome)| proto::MigrationResult {
         name,
-        outcome: outcome.name(),
+        outcome: match outcome {
+            Outcome::Created => proto::MigrationOutcome::Created,
+            Outcome::Updated => proto::MigrationOutcome::Updated,
+            Outcome::Unchanged => proto::MigrationOutcome::Unchanged,
+            Outcome::ChangedInTessera => proto::MigrationOutcome::ChangedInTessera,
+            Outcome::DeletedInTessera => proto::MigrationOutcome::DeletedInTessera,
+            Outcome::Failed(_) => proto::MigrationOutcome::Failed,
+        },
         error: if let Outcome::Failed(refusal) = outcome { Some(refusal.to_string()) } else { None },
     });
     reply::value(rows.collect::<Vec<_>>())

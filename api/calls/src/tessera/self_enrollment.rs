@@ -1,33 +1,21 @@
 //! `/system/…SelfEnrollment`: the switch that lets users enroll their first token. Tessera extension.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::system::self_enrollment::{GetSelfEnrollment, SetSelfEnrollment};
 use tessera_core::decision::Refusal;
+use tessera_proto as proto;
 
-#[derive(Serialize, JsonSchema)]
-struct SelfEnrollment {
-    enabled: bool,
-    /// Whether the switch has opened the portal to enrolled users.
-    portal: bool,
-    /// The cluster's public URL.
-    url: Option<String>,
-    /// The domain of passkeys; `null` if passkeys cannot be enrolled at the public URL.
-    passkey_domain: Option<String>,
-    /// Policies that also allow enrollment in the portal, and that the switch does not control.
-    other_policies: Vec<String>,
-}
-
-pub(crate) const GET: Doc =
-    Doc::new("Shows whether users can enroll their first token themselves.", &[value::<SelfEnrollment>()]);
+pub(crate) const GET: Doc = Doc::new(
+    "Shows whether users can enroll their first token themselves.",
+    &[value::<proto::SelfEnrollment>()],
+);
 
 pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {
     let status = call.run(GetSelfEnrollment).await?;
-    Ok(reply::value(SelfEnrollment {
+    Ok(reply::value(proto::SelfEnrollment {
         enabled: status.is_enabled,
         portal: status.has_portal,
         url: status.url,

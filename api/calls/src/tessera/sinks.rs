@@ -12,59 +12,31 @@ use tessera_api_ops::sinks::{TestOutcome, read, run_test};
 use tessera_core::decide::system::sinks::{ListSinks, RemoveSink, SinkStatus};
 use tessera_core::record::SinkFraming;
 use tessera_core::secret::SecretText;
+use tessera_proto as proto;
 
 const NAME: &[Param] = &[required("name", Text, "name of the event sink")];
 
-#[derive(Serialize, JsonSchema)]
-struct EventSink {
-    name: String,
-    url: String,
-    enabled: bool,
-    format: &'static str,
-    framing: &'static str,
-    /// Like `framing`, but the detected framing replaces `auto` once it is certain. Syslog only.
-    framing_in_use: Option<&'static str>,
-    /// Whether syslog events are repeated if their connection ends early or closes late.
-    strict_confirmation: bool,
-    /// Whether the receiver confirms events. A syslog server cannot, so events may be lost without an `error`.
-    acknowledged: bool,
-    batch_size: u32,
-    types: Vec<String>,
-    realms: Vec<String>,
-    ca_certificate: Option<String>,
-    /// The names of the secret parameters that are set.
-    secrets: Vec<&'static str>,
-    /// The sequence number up to which events were sent without an error.
-    position: u64,
-    /// The number of audit log entries after `position`.
-    lag: u64,
-    /// Why the last delivery failed.
-    error: Option<String>,
-    /// Unix timestamp in seconds.
-    failing_since: Option<u64>,
-}
-
 pub(crate) const LIST: Doc = Doc::new(
     "Lists the event sinks and their progress, without their secrets.",
-    &[value::<Vec<EventSink>>()],
+    &[value::<Vec<proto::Sink>>()],
 );
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let sinks = call.run(ListSinks).await?.into_iter().map(
-        |SinkStatus { name, sink, cursor, lag, framing_in_use }| EventSink {
+        |SinkStatus { name, sink, cursor, lag, framing_in_use }| proto::Sink {
             name: name.to_string(),
             url: sink.url.to_string(),
             enabled: sink.is_enabled,
-            format: sink.format.name(),
-            framing: sink.syslog.framing.name(),
-            framing_in_use: framing_in_use.map(SinkFraming::name),
+            format: sink.format.name().to_owned(),
+            framing: sink.syslog.framing.name().to_owned(),
+            framing_in_use: framing_in_use.map(SinkFraming::name).map(str::to_owned),
             strict_confirmation: sink.syslog.is_strict,
             acknowledged: framing_in_use.is_none(),
             batch_size: sink.batch_size,
             types: sink.filter.types.iter().map(ToString::to_string).collect(),
             realms: sink.filter.realms.iter().map(ToString::to_string).collect(),
             ca_certificate: sink.ca_certificate.as_deref().map(str::to_owned),
-            secrets: sink.secrets.keys().map(|kind| kind.name()).collect(),
+            secrets: sink.secrets.keys().map(|kind| kind.name().to_owned()).collect(),
             position: cursor.position,
             lag,
             error: cursor.failure.as_ref().map(|failure| failure.message.to_string()),
@@ -114,21 +86,8 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(true))
 }
 
-#[derive(Serialize, JsonSchema)]
-struct SinkTest<'a> {
-    /// Whether the event was sent without an error.
-    delivered: bool,
-    /// Whether the receiver confirmed the event, which a syslog server cannot do.
-    acknowledged: bool,
-    /// Whether an unacknowledged event was sent with strict confirmation.
-    strict_confirmation: bool,
-    /// The node that sent the event.
-    node: &'a str,
-    error: Option<String>,
-}
-
 pub(crate) const TEST: Doc =
-    Doc::new("Sends a test event from this node to an event sink.", &[value::<SinkTest<'_>>()])
+    Doc::new("Sends a test event from this node to an event sink.", &[value::<proto::SinkTest>()])
         .with_params(&[NAME]);
 
 pub(crate) async fn send_test(call: Call) -> Result<Reply, Failure> {
@@ -137,11 +96,11 @@ pub(crate) async fn send_test(call: Call) -> Result<Reply, Failure> {
         TestOutcome::Unconfirmed { is_strict } => (false, is_strict, None),
         TestOutcome::Failed(error) => (false, false, Some(error)),
     };
-    Ok(reply::value(SinkTest {
+    Ok(reply::value(proto::SinkTest {
         delivered: error.is_none(),
         acknowledged,
         strict_confirmation,
-        node: call.shared.node.name(),
+        node: call.shared.node.name().to_owned(),
         error,
     }))
 }

@@ -1,7 +1,5 @@
 //! `/admin/undo` and `/admin/purge`.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, Number, ONE_SERIAL, Text, optional, value};
 use tessera_api_http::error::Failure;
@@ -13,60 +11,11 @@ use tessera_core::decide::undo::outcome::SkipReason;
 use tessera_core::decide::undo::purge::Purge;
 use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::user::Serial;
-
-#[derive(Serialize, JsonSchema)]
-struct UndoOperations<'a> {
-    operations: Vec<UndoOperation<'a>>,
-    /// The number of selected changes, including those of operations beyond `limit`.
-    changes: u64,
-    retention_days: u32,
-    /// True if new changes are not being kept, because `undo.max_changes` has been reached.
-    full: bool,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct UndoOperation<'a> {
-    id: &'a str,
-    administrator: &'a str,
-    /// `remove`, `disable`, `unassign`, `reassign`, `set-realms` or `replace`.
-    change: &'static str,
-    tokens: u64,
-    /// The first three serials.
-    serials: Vec<&'a str>,
-    /// The time of the last change.
-    time: String,
-    expires: String,
-}
-
-#[derive(Default, Serialize, JsonSchema)]
-struct UndoBatch<'a> {
-    restored: Vec<RestoredToken<'a>>,
-    skipped: Vec<SkippedToken<'a>>,
-    /// The restored tokens that stay disabled, and the invitations that stay revoked, which do not count as changes.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<SkippedToken<'a>>,
-    /// If there are more tokens, the value of `after` for the next call.
-    next: Option<&'a str>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct RestoredToken<'a> {
-    serial: &'a str,
-    /// The owner's login; empty if there is none or it is unknown.
-    owner: &'a str,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct SkippedToken<'a> {
-    serial: &'a str,
-    /// A stable code, such as `changed` or `token_limit`.
-    code: &'static str,
-    reason: String,
-}
+use tessera_proto as proto;
 
 pub(crate) const LIST: Doc = Doc::new(
     "Lists the token changes that are kept for undo, newest first.",
-    &[value::<UndoOperations<'_>>()],
+    &[value::<proto::UndoOperations>()],
 )
 .with_params(&[FILTER, &[optional("limit", Number, "number of operations (default: 50, at most 1,000)")]])
 .listing();
@@ -75,16 +24,16 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let limit = call.params.number("limit")?.unwrap_or(50);
     let list =
         call.run_as_action(LIST_ACTION, ListOperations { filter: read_filter(&call.params)?, limit }).await?;
-    let operations = list.operations.iter().map(|summary| UndoOperation {
-        id: &summary.operation.id,
-        administrator: &summary.operation.actor,
-        change: summary.action.name(),
+    let operations = list.operations.iter().map(|summary| proto::UndoOperation {
+        id: summary.operation.id.to_string(),
+        administrator: summary.operation.actor.to_string(),
+        change: summary.action.name().to_owned(),
         tokens: summary.changes,
-        serials: summary.serials.iter().map(Serial::as_str).collect(),
+        serials: summary.serials.iter().map(ToString::to_string).collect(),
         time: timestamp(summary.at),
         expires: timestamp(summary.expires_at),
     });
-    Ok(reply::value(UndoOperations {
+    Ok(reply::value(proto::UndoOperations {
         operations: operations.collect(),
         changes: list.changes,
         retention_days: list.retention_days,
@@ -94,7 +43,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const RESTORE: Doc = Doc::new(
     "Undoes the changes to up to 100 tokens.",
-    &[value::<UndoBatch<'_>>()],
+    &[value::<proto::UndoBatch>()],
 )
 .notes(
     "Requires `operation`, `serial`, or `administrator` and `since`. Repeat the call until `next` is null.",
@@ -115,16 +64,25 @@ pub(crate) async fn restore(call: Call) -> Result<Reply, Failure> {
         dry_run: call.params.flag("dry_run")?.unwrap_or(false),
     };
     let batch = call.run_as_action(RESTORE_ACTION, request).await?;
-    let mut value = UndoBatch { next: batch.next.as_ref().map(Serial::as_str), ..UndoBatch::default() };
+    let mut value = proto::UndoBatch {
+        next: batch.next.as_ref().map(ToString::to_string),
+        ..proto::UndoBatch::default()
+    };
     for token in &batch.tokens {
         let serial = token.serial.as_str();
         if token.is_restored {
-            value.restored.push(RestoredToken { serial, owner: &token.owner });
+            value
+                .restored
+                .push(proto::RestoredToken { serial: serial.to_owned(), owner: token.owner.to_string() });
         }
         if let Some(reason) = token.skipped {
             let is_warning = token.is_restored || reason == SkipReason::InvitationRevoked;
             let list = if is_warning { &mut value.warnings } else { &mut value.skipped };
-            list.push(SkippedToken { serial, code: reason.code(), reason: reason.to_string() });
+            list.push(proto::SkippedToken {
+                serial: serial.to_owned(),
+                code: reason.code().to_owned(),
+                reason: reason.to_string(),
+            });
         }
     }
     Ok(reply::value(value))

@@ -1,9 +1,5 @@
 //! `GET /admin/userstatus`: lists users with their enrollment status.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Number, OneOf, Param, Text, optional, value};
 use tessera_api_http::error::Failure;
@@ -13,40 +9,10 @@ use tessera_api_ops::user_status::{export, methods, read_request};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
 use tessera_core::decide::user_status::UserStatus;
+use tessera_proto as proto;
 
 const DEFAULT_LIMIT: usize = 100;
 const LIMIT_MAX: usize = 10_000;
-
-#[derive(Serialize, JsonSchema)]
-struct UserStatusList<'a> {
-    users: Vec<UserWithStatus<'a>>,
-    /// The number of matching users on all pages.
-    total: u64,
-    /// The number of users with each status, before the `status` filter is applied.
-    counts: BTreeMap<&'static str, u64>,
-    /// The number of matching users who have no email address.
-    without_email: u64,
-    /// The possible values of the `group` parameter.
-    groups: Vec<&'a str>,
-    unavailable_resolvers: &'a BTreeSet<String>,
-    /// The resolvers whose directory returned only some of its users.
-    truncated_resolvers: &'a BTreeSet<String>,
-    /// False while the setting `token.last_access` is off, so that no user has a `last_login`.
-    records_last_login: bool,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct UserWithStatus<'a> {
-    username: &'a str,
-    realm: &'a str,
-    name: String,
-    email: &'a str,
-    /// Null if the caller lacks the `show` permission in the user's realm.
-    status: Option<&'static str>,
-    /// The types of the user's tokens.
-    methods: Vec<&'static str>,
-    last_login: Option<String>,
-}
 
 pub(super) const FILTER: &[Param] = &[
     optional("group", Text, "only members of this directory group"),
@@ -58,7 +24,7 @@ pub(super) const FILTER: &[Param] = &[
 ];
 
 pub(crate) const LIST: Doc =
-    Doc::new("Lists users with their enrollment status.", &[value::<UserStatusList<'_>>(), Content::Other("text/csv")])
+    Doc::new("Lists users with their enrollment status.", &[value::<proto::UserStatusList>(), Content::Other("text/csv")])
         .notes("Statuses are current, but the users come from a cached listing unless `refresh` is set. Tessera extension.")
         .with_params(&[
             FILTER,
@@ -84,26 +50,28 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         return Err(invalid_param("limit", format!("must be at most {LIMIT_MAX}")).into());
     }
     let page = call.run(ListUserStatus { offset, limit, ..request }).await?;
-    Ok(reply::value(UserStatusList {
+    Ok(reply::value(proto::UserStatusList {
         users: page.rows.iter().map(user).collect(),
         total: page.total,
-        counts: UserStatus::ALL.map(|status| (status.name(), page.counts.get(Some(status)))).into(),
+        counts: UserStatus::ALL
+            .map(|status| (status.name().to_owned(), page.counts.get(Some(status))))
+            .into(),
         without_email: page.without_email,
-        groups: page.groups.iter().map(|name| &**name).collect(),
-        unavailable_resolvers: &page.unavailable_resolvers,
-        truncated_resolvers: &page.truncated_resolvers,
-        records_last_login: page.records_last_login,
+        groups: page.groups.iter().map(ToString::to_string).collect(),
+        unavailable_resolvers: Vec::from_iter(page.unavailable_resolvers),
+        truncated_resolvers: Vec::from_iter(page.truncated_resolvers),
+        records_last_login: Some(page.records_last_login),
     }))
 }
 
-fn user(row: &UserRow) -> UserWithStatus<'_> {
-    UserWithStatus {
-        username: &row.user.login,
-        realm: row.realm.as_str(),
+fn user(row: &UserRow) -> proto::UserWithStatus {
+    proto::UserWithStatus {
+        username: row.user.login.to_string(),
+        realm: row.realm.to_string(),
         name: row.user.full_name(),
-        email: &row.user.email,
-        status: row.status.map(UserStatus::name),
-        methods: methods(row),
+        email: row.user.email.to_string(),
+        status: row.status.map(UserStatus::name).map(str::to_owned),
+        methods: methods(row).into_iter().map(str::to_owned).collect(),
         last_login: row.last_login.map(timestamp),
     }
 }

@@ -2,8 +2,6 @@
 
 use std::net::IpAddr;
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::detail::Detail;
@@ -17,6 +15,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::user::ApplicationName;
 use tessera_node::Node;
 use tessera_node::audit::{CheckedAuditRow, SearchError};
+use tessera_proto as proto;
 
 use crate::audit::recent::{Unread, newest_rows};
 
@@ -38,20 +37,10 @@ pub async fn recent_logins(
     Ok(newest_rows(&call.shared.node, filter, LOGINS_MAX).await)
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-pub struct RecentCaller {
-    pub address: String,
-    /// The command that admits the caller.
-    pub command: Option<String>,
-    pub logins: u64,
-    /// Unix timestamp in seconds.
-    pub last_login: u64,
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OtherCallers {
     /// Most recent first.
-    pub callers: Vec<RecentCaller>,
+    pub callers: Vec<proto::OtherCaller>,
     /// Whether there were further callers.
     pub is_truncated: bool,
 }
@@ -69,7 +58,7 @@ async fn find_callers(node: &Node, visible: Filter) -> Result<OtherCallers, Sear
     let audit_log = node.audit_log().await?;
     let since = UnixMillis(node.store().now().0.saturating_sub(WEEK_MS));
     let mut filters = vec![visible, with_detail(Detail::Failure(FailureReason::NoApplication))];
-    let mut callers: Vec<RecentCaller> = Vec::new();
+    let mut callers: Vec<proto::OtherCaller> = Vec::new();
     loop {
         let query = Query {
             filter: Filter::All(filters.clone()),
@@ -102,7 +91,7 @@ async fn find_callers(node: &Node, visible: Filter) -> Result<OtherCallers, Sear
             None => Filter::matching(Column::Client, vec![Pattern::verbatim(&row.client)]),
         }));
         let address = noted.or_else(|| row.client.parse().ok());
-        callers.push(RecentCaller {
+        callers.push(proto::OtherCaller {
             address: address.map_or_else(|| row.client.to_string(), |address| address.to_string()),
             command: address.map(admitting_command),
             logins: rest.total,

@@ -52,7 +52,7 @@ impl Status {
             );
             return Ok(());
         }
-        for offset in (PAGE_SIZE..list.total).step_by(PAGE_SIZE) {
+        for offset in (PAGE_SIZE..usize::try_from(list.total)?).step_by(PAGE_SIZE) {
             (query.offset, query.refresh) = (offset, false);
             list.users.extend(client.user_status(&query).await?.users);
         }

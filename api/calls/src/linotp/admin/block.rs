@@ -1,31 +1,13 @@
 //! `POST /admin/block` and `/admin/unblock`: keeps a user out of a realm. Tessera extension.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, ParamType, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::users::block_user::SetBlocked;
+use tessera_proto as proto;
 
-#[derive(Serialize, JsonSchema)]
-struct UserBlock {
-    user: String,
-    realm: String,
-    /// The other realms that were changed too, because the request named none.
-    also_realms: Vec<String>,
-    /// False if the user was in that state already.
-    changed: bool,
-    /// The user's other realms in which the opposite applies: they are not blocked there after a block, and still blocked
-    /// after an unblock.
-    other_realms: Vec<String>,
-    /// The suspended tokens that work again.
-    resumed_tokens: Vec<String>,
-    /// The tokens that stay suspended, because they belong to an earlier holder of the user's ID.
-    suspended_tokens: Vec<String>,
-}
-
-pub(crate) const BLOCK: Doc = Doc::new("Blocks a user, with or without tokens.", &[value::<UserBlock>()])
+pub(crate) const BLOCK: Doc = Doc::new("Blocks a user, with or without tokens.", &[value::<proto::UserBlock>()])
     .notes(
         "Covers the named realm, or else all of the user's realms in which the caller has the `disable` permission. \
          Also ends the user's sessions and invitations, and bars them from \
@@ -33,7 +15,7 @@ pub(crate) const BLOCK: Doc = Doc::new("Blocks a user, with or without tokens.",
     )
     .with_params(&[USER]);
 
-pub(crate) const UNBLOCK: Doc = Doc::new("Lifts a user's block.", &[value::<UserBlock>()])
+pub(crate) const UNBLOCK: Doc = Doc::new("Lifts a user's block.", &[value::<proto::UserBlock>()])
     .notes(
         "Covers the named realm, or else all of the user's realms in which the caller has the `enable` permission. \
          The user may have been deleted. Tessera extension.",
@@ -57,7 +39,7 @@ pub(crate) async fn unblock(call: Call) -> Result<Reply, Failure> {
 
 async fn set_blocked(call: &Call, is_blocked: bool, same_as: Option<String>) -> Result<Reply, Failure> {
     let summary = call.run(SetBlocked { user: call.user(), is_blocked, same_as }).await?;
-    Ok(reply::value(UserBlock {
+    Ok(reply::value(proto::UserBlock {
         user: summary.login,
         realm: summary.realm.to_string(),
         also_realms: summary.also_realms.iter().map(ToString::to_string).collect(),

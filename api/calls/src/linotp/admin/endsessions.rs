@@ -1,25 +1,14 @@
 //! `POST /admin/endsessions`: signs a user out everywhere. Tessera extension.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, USER, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::revocation::user::{EndSessions, SignOutSummary};
-
-#[derive(Serialize, JsonSchema)]
-struct EndedSessions {
-    /// The number of portal and `/userservice` sessions that were ended.
-    sessions: u32,
-    /// The number of user-created links that were revoked.
-    links: u32,
-    /// Whether the user can log in as an administrator, in which case the user's administrator sessions were ended too.
-    administrator: bool,
-}
+use tessera_proto as proto;
 
 pub(crate) const END_SESSIONS: Doc =
-    Doc::new("Ends all sessions of a user or an administrator.", &[value::<EndedSessions>()])
+    Doc::new("Ends all sessions of a user or an administrator.", &[value::<proto::EndedSessions>()])
         .notes(
             "Requires the `disable` permission in the user's realm. The caller's own session stays valid. \
              Tessera extension.\n\n\
@@ -32,5 +21,5 @@ pub(crate) const END_SESSIONS: Doc =
 pub(crate) async fn end_sessions(call: Call) -> Result<Reply, Failure> {
     let SignOutSummary { sessions, links, administrator } =
         call.run(EndSessions { user: call.user() }).await?;
-    Ok(reply::value(EndedSessions { sessions, links, administrator }))
+    Ok(reply::value(proto::EndedSessions { sessions, links, administrator }))
 }

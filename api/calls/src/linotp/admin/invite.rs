@@ -1,7 +1,5 @@
 //! `POST /admin/invite`: creates an enrollment link for a user.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, USER, optional, value};
 use tessera_api_http::error::Failure;
@@ -9,30 +7,18 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::enroll_params;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::tokens::enrollment_link::{Invitation, Invite};
+use tessera_proto as proto;
 
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Invitation")]
-pub(crate) struct InviteResponse<'a> {
-    serial: &'a str,
-    /// For an administrator, this is only the path while `selfservice.url` is unset.
-    link: &'a str,
-    expires: String,
-    /// The address that the link was sent to, or null if it was not sent.
-    sent_to: Option<&'a str>,
-}
-
-impl<'a> From<&'a Invitation> for InviteResponse<'a> {
-    fn from(Invitation { serial, link, expires_at, sent_to }: &'a Invitation) -> Self {
-        Self {
-            serial: serial.as_str(),
-            link: link.expose(),
-            expires: timestamp(*expires_at),
-            sent_to: sent_to.as_deref(),
-        }
+pub(crate) fn token_link(Invitation { serial, link, expires_at, sent_to }: &Invitation) -> proto::TokenLink {
+    proto::TokenLink {
+        serial: serial.to_string(),
+        link: link.expose().into(),
+        expires: timestamp(*expires_at),
+        sent_to: sent_to.as_deref().map(str::to_owned),
     }
 }
 
-pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-time link to set it up.", &[value::<InviteResponse<'_>>()])
+pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-time link to set it up.", &[value::<proto::TokenLink>()])
     .notes("Requires permission to enroll this token type and, except for administrators, the `selfservice.url` setting. Revokes the user's previous link. Tessera extension.")
     .with_params(&[
         USER,
@@ -48,5 +34,5 @@ pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
         token: enroll_params::read(&mut call)?,
         send_email: call.params.flag("send")?.unwrap_or(true),
     };
-    Ok(reply::value(InviteResponse::from(&call.run(request).await?)))
+    Ok(reply::value(token_link(&call.run(request).await?)))
 }

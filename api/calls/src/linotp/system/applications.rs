@@ -3,8 +3,6 @@
 pub(crate) mod listing;
 pub(crate) mod signing_keys;
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
     Doc, Flag, List, Number, OneOf, Param, Secret, Text, optional, required, value,
@@ -13,15 +11,14 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::applications::{read, run_test};
-use tessera_api_ops::impact::{ImpactReply, preview};
-use tessera_api_ops::radius_clients::RadiusTestResult;
+use tessera_api_ops::impact::{self, preview};
 use tessera_core::context::Request;
 use tessera_core::decide::system::applications::{
     AddApplicationKey, RemoveApplication, RevokeApplicationKey,
 };
-use tessera_core::secret::SecretText;
+use tessera_proto as proto;
 
-use self::listing::{Application, warning_texts};
+use self::listing::{application, warning_texts};
 
 const NAME: &[Param] = &[required("name", Text, "name of the application")];
 const OPTIONS: &[Param] =
@@ -85,26 +82,15 @@ const FIELDS: &[Param] = &[
 async fn run_or_preview<R: Request>(
     call: &Call,
     request: R,
-) -> Result<(R::Reply, Option<ImpactReply>), Failure> {
+) -> Result<(R::Reply, Option<proto::Impact>), Failure> {
     if call.params.flag("dry_run")? == Some(true) {
         let (reply, impact) = preview(call, request).await?;
-        return Ok((reply, Some(ImpactReply::new(&impact))));
+        return Ok((reply, Some(impact::reply(&impact))));
     }
     Ok((call.run(request).await?, None))
 }
 
-#[derive(Serialize, JsonSchema)]
-struct SavedApplication<'a> {
-    application: Application,
-    created: bool,
-    /// The generated shared secret or key, if any. It is shown only once.
-    secret: Option<&'a str>,
-    warnings: Vec<String>,
-    /// Only for a dry run.
-    impact: Option<ImpactReply>,
-}
-
-pub(crate) const SET: Doc = Doc::new("Adds or updates an application.", &[value::<SavedApplication<'_>>()])
+pub(crate) const SET: Doc = Doc::new("Adds or updates an application.", &[value::<proto::SavedApplication>()])
     .notes(
         "Omitted parameters keep their current values. A new `radius` application gets a RADIUS client of the same \
          name, unless it adopts `radius_clients`. The other types get a key, unless `address` suffices. For `oidc`, the \
@@ -123,43 +109,31 @@ pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     }
     let request = read(&mut call.params)?;
     let (saved, impact) = run_or_preview(&call, request).await?;
-    Ok(reply::value(SavedApplication {
-        application: Application::new(&saved.entry, &saved.warnings),
+    Ok(reply::value(proto::SavedApplication {
+        application: application(&saved.entry, &saved.warnings),
         created: saved.is_new,
-        secret: saved.secret.as_ref().filter(|_| impact.is_none()).map(SecretText::expose),
+        secret: saved.secret.as_ref().filter(|_| impact.is_none()).map(|secret| secret.expose().into()),
         warnings: warning_texts(&saved.warnings),
         impact,
     }))
 }
 
-#[derive(Serialize, JsonSchema)]
-struct RemovedApplication {
-    removed_radius_clients: Vec<String>,
-    /// Only for a dry run.
-    impact: Option<ImpactReply>,
-}
-
-pub(crate) const REMOVE: Doc =
-    Doc::new("Removes an application with its keys and RADIUS clients.", &[value::<RemovedApplication>()])
-        .notes("Fails if one of its addresses would pass to an application of type `linotp`.")
-        .with_params(&[NAME, OPTIONS]);
+pub(crate) const REMOVE: Doc = Doc::new(
+    "Removes an application with its keys and RADIUS clients.",
+    &[value::<proto::RemovedApplication>()],
+)
+.notes("Fails if one of its addresses would pass to an application of type `linotp`.")
+.with_params(&[NAME, OPTIONS]);
 
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let request = RemoveApplication { name: call.params.required("name")?.to_owned() };
     let (clients, impact) = run_or_preview(&call, request).await?;
     let removed_radius_clients = clients.iter().map(ToString::to_string).collect();
-    Ok(reply::value(RemovedApplication { removed_radius_clients, impact }))
-}
-
-#[derive(Serialize, JsonSchema)]
-struct AddedApplicationKey<'a> {
-    id: &'a str,
-    /// The key, if it was generated. It is shown only once.
-    key: Option<&'a str>,
+    Ok(reply::value(proto::RemovedApplication { removed_radius_clients, impact }))
 }
 
 pub(crate) const ADD_KEY: Doc =
-    Doc::new("Adds a key to an application.", &[value::<AddedApplicationKey<'_>>()])
+    Doc::new("Adds a key to an application.", &[value::<proto::NewApplicationKey>()])
         .notes("The previous key stays valid until it is revoked. An application has at most two keys.")
         .with_params(&[
             NAME,
@@ -172,16 +146,11 @@ pub(crate) async fn add_key(mut call: Call) -> Result<Reply, Failure> {
         key: call.params.take_secret("secret").filter(|key| !key.expose().is_empty()),
     };
     let added = call.run(request).await?;
-    Ok(reply::value(AddedApplicationKey { id: &added.id, key: added.key.as_ref().map(SecretText::expose) }))
-}
-
-#[derive(Serialize, JsonSchema)]
-struct RevokedApplicationKey {
-    id: String,
+    Ok(reply::value(proto::NewApplicationKey { id: added.id, key: added.key.map(|key| key.expose().into()) }))
 }
 
 pub(crate) const REVOKE_KEY: Doc =
-    Doc::new("Revokes a key of an application.", &[value::<RevokedApplicationKey>()])
+    Doc::new("Revokes a key of an application.", &[value::<proto::RevokedApplicationKey>()])
         .with_params(&[NAME, &[optional("id", Text, "ID of the key; defaults to the older of two keys")]]);
 
 pub(crate) async fn revoke_key(call: Call) -> Result<Reply, Failure> {
@@ -189,10 +158,10 @@ pub(crate) async fn revoke_key(call: Call) -> Result<Reply, Failure> {
         name: call.params.required("name")?.to_owned(),
         id: call.params.get_owned("id"),
     };
-    Ok(reply::value(RevokedApplicationKey { id: call.run(request).await? }))
+    Ok(reply::value(proto::RevokedApplicationKey { id: call.run(request).await? }))
 }
 
-pub(crate) const TEST: Doc = Doc::new("Logs a user in at an application.", &[value::<RadiusTestResult>()])
+pub(crate) const TEST: Doc = Doc::new("Logs a user in at an application.", &[value::<proto::RadiusTrial>()])
     .notes(
         "Consumes the OTP; a wrong OTP counts as a failed login. The reply uses RADIUS terms for every type.",
     )

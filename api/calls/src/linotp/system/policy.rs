@@ -18,7 +18,7 @@ use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
 use tessera_api_ops::config_params::{STRICT, checked, set_policy_request};
 use tessera_api_ops::doctor::policy_warnings;
-use tessera_api_ops::impact::{self, ImpactReply};
+use tessera_api_ops::impact;
 use tessera_api_ops::login_outcome::ExpectedLogin;
 use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainLogins, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy,
@@ -32,6 +32,7 @@ use tessera_core::policy::value::ValueType as ValueKind;
 use tessera_core::policy::{Policy, Scope, nondefault_otp_parameters};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::PolicyName;
+use tessera_proto as proto;
 
 /// The columns of a policy, named like LinOTP's configuration entries.
 const FIELDS: [&str; 7] = ["action", "scope", "realm", "user", "time", "client", "active"];
@@ -446,21 +447,9 @@ pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
     }
 }
 
-/// The names of the policies that an import would create, change or leave unchanged.
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "PolicyImportPreview")]
-struct DryRunSummary {
-    created: Vec<String>,
-    changed: Vec<String>,
-    unchanged: Vec<String>,
-    /// Only if the import changes something.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    impact: Option<ImpactReply>,
-}
-
 pub(crate) const IMPORT_POLICY: Doc = Doc::new(
     "Imports a policy file.",
-    &[Content::Other("text/xml"), value::<bool>(), value::<DryRunSummary>()],
+    &[Content::Other("text/xml"), value::<bool>(), value::<proto::PoliciesPreview>()],
 )
 .with_params(&[&[
     optional("file", File, "a policy file exported by `getPolicy`, as text or as an upload"),
@@ -483,11 +472,11 @@ pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
     let is_strict = call.params.flag("strict")?.unwrap_or(false);
     if let Some(text) = raw_param(&call.params, "preview") {
         let imported = call.run(ImportPolicy { file: Some(text), dry_run: true, is_strict }).await?;
-        let impact = impact::of_import(&call, &imported).await?.as_ref().map(ImpactReply::new);
+        let impact = impact::of_import(&call, &imported).await?.as_ref().map(impact::reply);
         let ImportedPolicies { created, changed, unchanged, .. } = imported;
         let names = |all: Vec<PolicyName>| all.iter().map(ToString::to_string).collect();
         let (created, changed, unchanged) = (names(created), names(changed), names(unchanged));
-        return Ok(reply::value(DryRunSummary { created, changed, unchanged, impact }));
+        return Ok(reply::value(proto::PoliciesPreview { created, changed, unchanged, impact }));
     }
     let upload = call.params.file("file");
     let is_upload = upload.is_some();

@@ -6,48 +6,19 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, Param, Secret, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::radius_clients::{RadiusTestResult, read, run_test};
+use tessera_api_ops::radius_clients::{read, run_test};
 use tessera_core::decide::system::radius_clients::{ListRadiusClients, RemoveRadiusClient};
 use tessera_core::secret::SecretText;
+use tessera_proto as proto;
 use tessera_texts::Language;
 
 const NAME: &[Param] = &[required("name", Text, "name of the RADIUS client")];
 
-#[derive(Serialize, JsonSchema)]
-struct RadiusClient {
-    name: String,
-    addresses: Vec<String>,
-    realm: Option<String>,
-    /// The host name in the client's certificate; `null` for UDP clients.
-    certificate: Option<String>,
-    allow_unsigned: bool,
-    /// The NAS-Identifier that the client's requests must have; `null` for any.
-    nas_identifier: Option<String>,
-    record_accounting: bool,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct DroppedPacket {
-    address: String,
-    reason: &'static str,
-    /// Unix timestamp in seconds.
-    time: u64,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct RadiusClients {
-    clients: Vec<RadiusClient>,
-    /// The addresses on which this node listens for RADIUS.
-    listening: Vec<String>,
-    /// For each drop reason, the most recently dropped packet from the last ten minutes.
-    dropped: Vec<DroppedPacket>,
-}
-
 pub(crate) const LIST: Doc =
-    Doc::new("Lists the RADIUS clients, without their secrets.", &[value::<RadiusClients>()]);
+    Doc::new("Lists the RADIUS clients, without their secrets.", &[value::<proto::RadiusClients>()]);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
-    let clients = call.run(ListRadiusClients).await?.into_iter().map(|client| RadiusClient {
+    let clients = call.run(ListRadiusClients).await?.into_iter().map(|client| proto::RadiusClient {
         name: client.name.to_string(),
         addresses: client.addresses(),
         realm: client.record.realm.as_ref().map(ToString::to_string),
@@ -59,14 +30,18 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;
     let dropped =
         call.shared.metrics.drop_tracker.recent(node.store().now()).into_iter().map(|(reason, from, at)| {
-            DroppedPacket {
+            proto::DroppedPacket {
                 address: from.to_string(),
-                reason: reason.message(Language::En),
+                reason: reason.message(Language::En).to_owned(),
                 time: at.seconds(),
             }
         });
     let listening = node.config().radius.describe_listeners();
-    Ok(reply::value(RadiusClients { clients: clients.collect(), listening, dropped: dropped.collect() }))
+    Ok(reply::value(proto::RadiusClients {
+        clients: clients.collect(),
+        listening,
+        dropped: dropped.collect(),
+    }))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -119,18 +94,20 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(true).with_warnings(Vec::from_iter(warning)))
 }
 
-pub(crate) const TEST: Doc =
-    Doc::new("Simulates a login from a RADIUS client and returns the reply.", &[value::<RadiusTestResult>()])
-        .notes("Consumes the OTP; a wrong OTP counts as a failed login. No packet is sent.")
-        .with_params(&[
-            NAME,
-            &[
-                required("user", Text, "User-Name"),
-                required("pass", Secret, "User-Password"),
-                optional("state", Text, "State attribute of the challenge being answered"),
-                optional("nas_identifier", Text, "NAS-Identifier; defaults to the client's"),
-            ],
-        ]);
+pub(crate) const TEST: Doc = Doc::new(
+    "Simulates a login from a RADIUS client and returns the reply.",
+    &[value::<proto::RadiusTrial>()],
+)
+.notes("Consumes the OTP; a wrong OTP counts as a failed login. No packet is sent.")
+.with_params(&[
+    NAME,
+    &[
+        required("user", Text, "User-Name"),
+        required("pass", Secret, "User-Password"),
+        optional("state", Text, "State attribute of the challenge being answered"),
+        optional("nas_identifier", Text, "NAS-Identifier; defaults to the client's"),
+    ],
+]);
 
 pub(crate) async fn test_radius_client(mut call: Call) -> Result<Reply, Failure> {
     run_test(&mut call).await.map(reply::value)

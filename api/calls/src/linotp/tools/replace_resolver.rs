@@ -1,59 +1,15 @@
 //! `POST /tools/replace_resolver`: puts one resolver in another's place everywhere. Tessera extension.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::users::resolver::{Difference, ReplaceResolver};
-
-#[derive(Serialize, JsonSchema)]
-struct ResolverReplacement {
-    /// If true, nothing was changed.
-    dry_run: bool,
-    tokens: usize,
-    /// The tokens that stay with the old resolver, and no longer work.
-    tokens_left: usize,
-    realms: Vec<String>,
-    applications: Vec<String>,
-    policies: Vec<String>,
-    roles: Vec<String>,
-    /// The users whose login the new resolver lacks, or has more than once.
-    unmatched_users: Vec<UnmatchedUser>,
-    unmatched_groups: Vec<UnmatchedGroup>,
-    /// The roles whose holder has no match.
-    ended_roles: Vec<String>,
-    differences: Vec<RuleDifference>,
-    /// Why the replacement needs `force`.
-    objection: Option<String>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct UnmatchedUser {
-    login: String,
-    has_tokens: bool,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct UnmatchedGroup {
-    group: String,
-    /// An application, policy or role, such as `policy contractors`.
-    used_by: String,
-}
-
-/// An application, policy or role that applies to other users afterwards, because their groups or attributes differ.
-#[derive(Serialize, JsonSchema)]
-struct RuleDifference {
-    subject: String,
-    users: usize,
-    /// Up to ten of their logins.
-    examples: Vec<String>,
-}
+use tessera_proto as proto;
 
 pub(crate) const REPLACE_RESOLVER: Doc = Doc::new(
     "Replaces a resolver in all tokens, realms, applications, policies and roles at once.",
-    &[value::<ResolverReplacement>()],
+    &[value::<proto::ResolverReplacement>()],
 )
 .with_params(&[&[
     required("from", Text, "old resolver"),
@@ -73,9 +29,10 @@ pub(crate) async fn replace_resolver(call: Call) -> Result<Reply, Failure> {
     let (dry_run, force) =
         (call.params.flag("dry_run")? == Some(true), call.params.flag("force")? == Some(true));
     let done = call.run(ReplaceResolver { from, to, dry_run, force }).await?;
-    let user = |(login, has_tokens)| UnmatchedUser { login, has_tokens };
-    let difference = |Difference { subject, users, examples }| RuleDifference { subject, users, examples };
-    Ok(reply::value(ResolverReplacement {
+    let user = |(login, has_tokens)| proto::UnmatchedUser { login, has_tokens };
+    let difference =
+        |Difference { subject, users, examples }| proto::RuleDifference { subject, users, examples };
+    Ok(reply::value(proto::ResolverReplacement {
         dry_run,
         objection: done.objection(),
         tokens: done.tokens,
@@ -88,7 +45,7 @@ pub(crate) async fn replace_resolver(call: Call) -> Result<Reply, Failure> {
         unmatched_groups: done
             .unmatched_groups
             .into_iter()
-            .map(|(group, used_by)| UnmatchedGroup { group, used_by })
+            .map(|(group, used_by)| proto::UnmatchedGroup { group, used_by })
             .collect(),
         ended_roles: done.ended_roles,
         differences: done.differences.into_iter().map(difference).collect(),

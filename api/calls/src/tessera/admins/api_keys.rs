@@ -1,42 +1,18 @@
 //! `/admins/keys`: API keys.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, List, Number, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, RevokeApiKey};
 use tessera_core::time::UnixMillis;
+use tessera_proto as proto;
 
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "ApiKey")]
-struct KeySummary {
-    name: String,
-    scopes: Vec<String>,
-    /// Unix timestamp in seconds.
-    created: u64,
-    created_by: String,
-    /// Unix timestamp in seconds; `null` if the key never expires.
-    expires: Option<u64>,
-    /// Whether restoring a backup has ended the key, regardless of `expires`.
-    invalidated: bool,
-}
-
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "CreatedApiKey")]
-struct CreatedKey<'a> {
-    /// The key. It is shown only once.
-    key: &'a str,
-    /// Unix timestamp in seconds; `null` if the key never expires.
-    expires: Option<u64>,
-}
-
-pub(crate) const LIST: Doc = Doc::new("Lists the API keys.", &[value::<Vec<KeySummary>>()]);
+pub(crate) const LIST: Doc = Doc::new("Lists the API keys.", &[value::<Vec<proto::ApiKey>>()]);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let keys = call.run(ListApiKeys).await?;
-    let summaries = keys.iter().map(|(name, key)| KeySummary {
+    let summaries = keys.iter().map(|(name, key)| proto::ApiKey {
         name: name.to_string(),
         scopes: key.scopes.iter().map(ToString::to_string).collect(),
         created: key.created_at.seconds(),
@@ -47,7 +23,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(summaries.collect::<Vec<_>>()))
 }
 
-pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<CreatedKey<'_>>()])
+pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<proto::NewApiKey>()])
     .notes(
         "Send the key as `Authorization: Bearer <key>`. No login or CSRF token is needed. The key is \
          shown only once.\n\n\
@@ -72,7 +48,10 @@ pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
     let lifetime = params.number("lifetime")?;
     let request = CreateApiKey { name: params.get_owned("name"), scopes: params.list("scope"), lifetime };
     let new = call.run(request).await?;
-    Ok(reply::value(CreatedKey { key: new.key.expose(), expires: new.expires_at.map(UnixMillis::seconds) }))
+    Ok(reply::value(proto::NewApiKey {
+        key: new.key.expose().into(),
+        expires: new.expires_at.map(UnixMillis::seconds),
+    }))
 }
 
 pub(crate) const REVOKE: Doc =

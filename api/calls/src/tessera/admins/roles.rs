@@ -1,6 +1,5 @@
 //! `/admins/roles`: the roles of administrators, directory groups and API keys.
 
-use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
@@ -14,9 +13,9 @@ use tessera_core::decide::admins::roles::{
     HolderParams, HolderStatus, ListRoles, RemoveRole, RoleEntry, RoleParams, SetRole,
 };
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
+use tessera_proto as proto;
 
-use crate::linotp::admin::invite::InviteResponse;
-
+use crate::linotp::admin::invite::token_link;
 pub(super) const ROLE_NAMES: ParamType = OneOf(&["owner", "administrator", "helpdesk", "auditor"]);
 pub(super) const REALMS: Param =
     optional("realms", List, "the realms that the role is limited to; omit for all");
@@ -31,47 +30,23 @@ const HOLDER: &[Param] = &[
     optional("api_key", Text, "the name of an API key"),
 ];
 
-#[derive(Serialize, JsonSchema)]
-struct RoleAssignment {
-    username: Option<String>,
-    group: Option<String>,
-    resolver: Option<String>,
-    api_key: Option<String>,
-    /// `owner`, `administrator`, `helpdesk`, `auditor` or `custom`.
-    role: &'static str,
-    /// Empty for all realms.
-    realms: Vec<String>,
-    /// Whether the role's policies have been edited by hand.
-    modified: bool,
-    /// Other policies that grant permissions to the same holder.
-    other_policies: Vec<String>,
-    /// `present`, `renamed`, `gone` (the role has no effect) or `unknown`. For a group, only its resolver is checked.
-    holder_status: &'static str,
-    /// The current login of a renamed user.
-    renamed_to: Option<String>,
-}
-
-impl From<RoleEntry> for RoleAssignment {
-    fn from(entry: RoleEntry) -> Self {
-        let HolderParams { username, group, resolver, api_key } = HolderParams::from(&entry.holder);
-        let (holder_status, renamed_to) = match entry.status {
-            HolderStatus::Present => ("present", None),
-            HolderStatus::Renamed(login) => ("renamed", Some(login)),
-            HolderStatus::Gone => ("gone", None),
-            HolderStatus::Unknown => ("unknown", None),
-        };
-        Self {
-            holder_status,
-            renamed_to,
-            username,
-            group: group.map(|_| entry.holder.name().to_owned()),
-            resolver,
-            api_key,
-            role: entry.role.name(),
-            realms: entry.realms.iter().map(ToString::to_string).collect(),
-            modified: entry.is_modified,
-            other_policies: entry.other_policies.iter().map(ToString::to_string).collect(),
-        }
+fn assignment(entry: RoleEntry) -> proto::RoleAssignment {
+    let HolderParams { username, group, resolver, api_key } = HolderParams::from(&entry.holder);
+    let (holder_status, renamed_to) = match entry.status {
+        HolderStatus::Present => ("present", None),
+        HolderStatus::Renamed(login) => ("renamed", Some(login)),
+        HolderStatus::Gone => ("gone", None),
+        HolderStatus::Unknown => ("unknown", None),
+    };
+    let group = group.map(|_| entry.holder.name().to_owned());
+    proto::RoleAssignment {
+        holder_status: holder_status.to_owned(),
+        renamed_to,
+        holder: proto::RoleHolder { username, group, resolver, api_key },
+        role: entry.role.name().to_owned(),
+        realms: entry.realms.iter().map(ToString::to_string).collect(),
+        modified: entry.is_modified,
+        other_policies: entry.other_policies.iter().map(ToString::to_string).collect(),
     }
 }
 
@@ -83,16 +58,16 @@ pub(super) fn role_params(params: &Params) -> RoleParams {
     }
 }
 
-pub(crate) const LIST: Doc = Doc::new("Lists the assigned roles.", &[value::<Vec<RoleAssignment>>()]);
+pub(crate) const LIST: Doc = Doc::new("Lists the assigned roles.", &[value::<Vec<proto::RoleAssignment>>()]);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let entries = call.run(ListRoles).await?;
-    Ok(reply::value(entries.into_iter().map(RoleAssignment::from).collect::<Vec<_>>()))
+    Ok(reply::value(entries.into_iter().map(assignment).collect::<Vec<_>>()))
 }
 
 pub(crate) const SET: Doc = Doc::new(
     "Assigns a role, replacing the holder's previous role.",
-    &[value_with_detail::<RoleAssignment, InviteResponse<'_>>()],
+    &[value_with_detail::<proto::RoleAssignment, proto::TokenLink>()],
 )
 .with_params(&[HOLDER, &[required("role", ROLE_NAMES, "the role"), REALMS]])
 .notes("Other administrators keep their permissions. The resolver is added to the admin realm if necessary. For an account that needs a token and has none, `detail` has an enrollment link.");
@@ -100,7 +75,7 @@ pub(crate) const SET: Doc = Doc::new(
 pub(crate) async fn set(call: Call) -> Result<Reply, Failure> {
     let entry = call.run(SetRole { holder: holder(&call.params), role: role_params(&call.params) }).await?;
     let holder = HolderParams::from(&entry.holder);
-    reply_with_link(&call, RoleAssignment::from(entry), holder).await
+    reply_with_link(&call, assignment(entry), holder).await
 }
 
 /// Adds the enrollment link for a new administrator who needs one.
@@ -110,7 +85,7 @@ pub(super) async fn reply_with_link(
     holder: HolderParams,
 ) -> Result<Reply, Failure> {
     let invitation = call.run_as_action("admin/invite", InviteAdmin(holder)).await?;
-    Ok(reply::success(value, 1, invitation.as_ref().map(InviteResponse::from)))
+    Ok(reply::success(value, 1, invitation.as_ref().map(token_link)))
 }
 
 pub(crate) const REMOVE: Doc =

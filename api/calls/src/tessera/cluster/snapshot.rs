@@ -1,22 +1,14 @@
 //! `POST /cluster/snapshot`: triggers a snapshot on one member or on all of them.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::cluster::node_registry::AuditClusterCommand;
-
-#[derive(Serialize, JsonSchema)]
-struct SnapshotStarted {
-    node: u64,
-    /// The error, or `null` if the snapshot was started.
-    problem: Option<String>,
-}
+use tessera_proto as proto;
 
 pub(crate) const SNAPSHOT: Doc =
-    Doc::new("Triggers a snapshot on cluster members.", &[value::<Vec<SnapshotStarted>>()])
+    Doc::new("Triggers a snapshot on cluster members.", &[value::<Vec<proto::SnapshotBegun>>()])
         .with_params(&[&[optional("node", Number, "node ID; all nodes if omitted")]])
         .notes("Returns once the snapshots have started. The call is safe to repeat.");
 
@@ -30,7 +22,7 @@ pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let mut started = Vec::with_capacity(nodes.len());
     for node in nodes {
         let problem = store.trigger_snapshot_on(node).await.err().map(|error| error.to_string());
-        started.push(SnapshotStarted { node, problem });
+        started.push(proto::SnapshotBegun { node, problem });
     }
     Ok(reply::value(started))
 }

@@ -1,33 +1,17 @@
 //! `/migration/users`: the users whose logins a migration tries.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::migration::users::ListUsers;
 use tessera_node::run_blocking;
+use tessera_proto::migration as proto;
 
 use crate::linotp::system::resolver::definition;
 
-#[derive(Serialize, JsonSchema)]
-struct MigrationUsers<'a> {
-    users: Vec<MigrationUser<'a>>,
-    /// False if the directory stopped at a size limit.
-    complete: bool,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct MigrationUser<'a> {
-    id: &'a str,
-    login: &'a str,
-    /// Whether the login matches in any case.
-    ignores_case: bool,
-}
-
 pub(crate) const USERS: Doc =
-    Doc::new("Lists the logins and IDs of all users of a resolver.", &[value::<MigrationUsers<'static>>()])
+    Doc::new("Lists the logins and IDs of all users of a resolver.", &[value::<proto::ListedUsers>()])
         .with_params(&[&[
             required("name", Text, "the resolver"),
             optional(
@@ -41,12 +25,12 @@ pub(crate) const USERS: Doc =
 
 pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let roster = call.run(ListUsers(definition(&call))).await?;
-    let users = roster.users().iter().map(|user| MigrationUser {
-        id: user.user_id.as_str(),
-        login: &user.login,
+    let users = roster.users().iter().map(|user| proto::ListedUser {
+        id: user.user_id.to_string(),
+        login: user.login.to_string(),
         ignores_case: user.ignores_case,
     });
     Ok(run_blocking(|| {
-        reply::value(MigrationUsers { users: users.collect(), complete: !roster.is_truncated })
+        reply::value(proto::ListedUsers { users: users.collect(), complete: !roster.is_truncated })
     }))
 }

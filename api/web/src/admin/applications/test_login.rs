@@ -6,10 +6,11 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::applications::run_test;
 use tessera_api_ops::audit::labels::reason_label;
-use tessera_api_ops::radius_clients::{self, RadiusTestResult};
+use tessera_api_ops::radius_clients::{self};
 use tessera_core::audit::detail::Detail;
 use tessera_core::configuration::application::Application;
 use tessera_core::record::FirstFactor;
+use tessera_proto as proto;
 use tessera_texts::{Language, msg, say};
 
 use super::{task_page, url};
@@ -40,7 +41,7 @@ pub(super) async fn page(
             }
         }
     }
-    let state = result.iter().flat_map(|result| &result.attributes).find(|[name, _]| name == "State");
+    let state = result.iter().flat_map(|result| &result.attributes).find(|(name, _)| name == "State");
     let label = match record.first_factor {
         _ if state.is_some() => language.say(msg::common_response),
         _ if record.is_linotp() => language.say(msg::app_pin_or_password_and),
@@ -53,7 +54,7 @@ pub(super) async fn page(
         @if let Some(result) = &result { (result_note(language, result)) }
         @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
         (hidden_input("name", client.map_or(name, |client| client.as_str())))
-        @if let Some([_, state]) = state { (hidden_input("state", state)) }
+        @if let Some((_, state)) = state { (hidden_input("state", state)) }
         (field("user", language.say(msg::common_username), "", None, &verbatim_input("user", call.params.text("user").unwrap_or_default())))
         (field("pass", label, help, None, &password_input("pass")))
         @if client.is_some() {
@@ -69,8 +70,8 @@ pub(super) async fn page(
     Ok(task_page(ctx, &title, &Form { action: &url(name), csrf: &ctx.csrf }.wrap("question", &content)))
 }
 
-fn result_note(language: Language, result: &RadiusTestResult) -> Html {
-    let (tone, title) = match result.reply {
+fn result_note(language: Language, result: &proto::RadiusTrial) -> Html {
+    let (tone, title) = match result.reply.as_str() {
         "Access-Accept" => (Tone::Success, language.say(msg::common_accepted)),
         "Access-Challenge" => (Tone::Info, language.say(msg::app_second_step_required)),
         _ => (Tone::Error, language.say(msg::common_rejected)),
@@ -81,7 +82,7 @@ fn result_note(language: Language, result: &RadiusTestResult) -> Html {
             h2 { (title) }
             @if let Detail::Failure(reason) = Detail::parse(&result.reason) { p { (reason_label(language, reason)) } }
             @else if tone == Tone::Error { p { (result.reason) } }
-            @for [name, value] in result.attributes.iter().filter(|[name, _]| name != "State") { p.code { (name) " = " (value) } }
+            @for (name, value) in result.attributes.iter().filter(|(name, _)| name != "State") { p.code { (name) " = " (value) } }
         }
     }
 }

@@ -1,7 +1,5 @@
 //! `/system/…SigningKeys`: the keys that sign ID tokens. Tessera extension.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, optional, value};
 use tessera_api_http::error::Failure;
@@ -9,28 +7,17 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::oidc::signing_keys::{KeyPhase, KeySchedule, ListSigningKeys, RotateSigningKeys};
 use tessera_core::time::UnixMillis;
 use tessera_node::id_tokens::generate_keys;
+use tessera_proto as proto;
 
-#[derive(Serialize, JsonSchema)]
-struct SigningKey {
-    /// The `kid` of the tokens that it signs.
-    id: String,
-    algorithm: &'static str,
-    /// `pending`, `active` or `retired`.
-    state: &'static str,
-    /// In Unix seconds.
-    signs_from: u64,
-    /// In Unix seconds. Null until the key has a successor.
-    published_until: Option<u64>,
-}
-
-pub(crate) const LIST: Doc = Doc::new("Lists the keys that sign ID tokens.", &[value::<Vec<SigningKey>>()])
-    .notes("The first keys are created when a client needs them.");
+pub(crate) const LIST: Doc =
+    Doc::new("Lists the keys that sign ID tokens.", &[value::<Vec<proto::SigningKey>>()])
+        .notes("The first keys are created when a client needs them.");
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     call.run(ListSigningKeys).await.map(render)
 }
 
-pub(crate) const ROTATE: Doc = Doc::new("Replaces the keys that sign ID tokens.", &[value::<Vec<SigningKey>>()])
+pub(crate) const ROTATE: Doc = Doc::new("Replaces the keys that sign ID tokens.", &[value::<Vec<proto::SigningKey>>()])
     .notes(
         "Requires the Owner role. The new keys are published at once and sign a day later; until then, another call \
          without `now` changes nothing. The old keys stay published for 31 more days.",
@@ -44,14 +31,15 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
 }
 
 fn render(keys: Vec<KeySchedule>) -> Reply {
-    let view = |key: KeySchedule| SigningKey {
+    let view = |key: KeySchedule| proto::SigningKey {
         id: key.id.into(),
-        algorithm: key.algorithm.name(),
+        algorithm: key.algorithm.name().to_owned(),
         state: match key.phase {
             KeyPhase::Pending => "pending",
             KeyPhase::Active => "active",
             KeyPhase::Retired => "retired",
-        },
+        }
+        .to_owned(),
         signs_from: key.signs_from.seconds(),
         published_until: key.published_until.map(UnixMillis::seconds),
     };
