@@ -33,6 +33,7 @@ use crate::audit::login_outcome::LoginResult;
 use crate::audit::reason::FailureReason;
 use crate::audit::signature::SealV1;
 use crate::audit::source::SourceNote;
+use crate::named_enum;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
@@ -245,27 +246,16 @@ impl<Text> GenericAuditLogRow<Text> {
     }
 }
 
-/// What is wrong with one node's copy of the audit log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AuditProblem {
-    /// New rows wait in the Raft log.
-    Unwritable,
-    /// Some stored rows cannot be read.
-    Unreadable,
-    /// Rows are missing that the node could not fetch and that are not recorded as lost.
-    Incomplete,
-}
-
-impl AuditProblem {
-    pub const ALL: [Self; 3] = [Self::Unwritable, Self::Unreadable, Self::Incomplete];
-
-    #[must_use]
-    pub const fn code(self) -> &'static str {
-        match self {
-            Self::Unwritable => "audit_log_unwritable",
-            Self::Unreadable => "audit_log_unreadable",
-            Self::Incomplete => "audit_log_incomplete",
-        }
+named_enum! {
+    /// What is wrong with one node's copy of the audit log.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum AuditProblem {
+        /// New rows wait in the Raft log.
+        Unwritable = "audit_log_unwritable",
+        /// Some stored rows cannot be read.
+        Unreadable = "audit_log_unreadable",
+        /// Rows are missing that the node could not fetch and that are not recorded as lost.
+        Incomplete = "audit_log_incomplete",
     }
 }
 

@@ -241,7 +241,7 @@ impl Configuration {
 
     /// Returns the resolvers of the users to whom a policy can apply.
     pub(crate) fn resolvers_for_policy(&self, policy: &PolicyV1) -> Vec<ResolverSpec> {
-        if Scope::find(policy.scope.trim()).is_some_and(Scope::applies_to_administrators) {
+        if Scope::named(policy.scope.trim()).is_some_and(Scope::applies_to_administrators) {
             return self.admin_resolvers().to_vec();
         }
         let condition = RealmCondition::parse(&policy.realm.to_lowercase());

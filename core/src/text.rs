@@ -6,7 +6,7 @@ pub mod charset;
 pub mod csv_injection;
 pub mod deserializers;
 pub mod localized;
-pub(crate) mod named_enum;
+mod named_enum;
 pub mod percent;
 pub mod shell;
 pub(crate) mod suggestion;

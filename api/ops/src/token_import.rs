@@ -218,7 +218,7 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
     let protection = if format == Format::Pskc { pskc_protection(params)? } else { KeyProtection::Plain };
     let owners = match params.non_empty("owners") {
         None => OwnerMode::default(),
-        Some(name) => OwnerMode::find(name).ok_or_else(|| {
+        Some(name) => OwnerMode::named(name).ok_or_else(|| {
             let modes = OwnerMode::ALL.map(OwnerMode::name).join(", ");
             ReadError::Formatted(format!("owners must be one of {modes}").into())
         })?,

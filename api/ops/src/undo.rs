@@ -47,7 +47,7 @@ pub const FILTER: &[Param] = &[
 
 pub fn read_filter(params: &Params) -> Result<UndoFilter, Refusal> {
     let action = |name| {
-        UndoAction::find(name).ok_or_else(|| {
+        UndoAction::named(name).ok_or_else(|| {
             invalid_param("change", "expected remove, disable, unassign, reassign, set-realms or replace")
         })
     };

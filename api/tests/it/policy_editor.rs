@@ -174,7 +174,7 @@ impl<'a> Site<'a> {
         let administrator = if actor == "eve" { &self.eve } else { &self.admin };
         match (actor, verb) {
             ("policy", scope) => {
-                let is_for_eve = Scope::find(scope).unwrap().applies_to_administrators();
+                let is_for_eve = Scope::named(scope).unwrap().applies_to_administrators();
                 self.set_policy(
                     &format!("also_{scope}"),
                     scope,

@@ -141,7 +141,7 @@ impl Policies {
     /// Adds policies so that `operator` keeps all rights in the scopes that the migration restricts for the first time.
     pub fn keep_access(&mut self, operator: &str, existing: &[tessera_client::Policy], report: &mut Report) {
         let active = existing.iter().filter(|policy| policy.active);
-        let restricted: BTreeSet<Scope> = active.filter_map(|policy| Scope::find(&policy.scope)).collect();
+        let restricted: BTreeSet<Scope> = active.filter_map(|policy| Scope::named(&policy.scope)).collect();
         let mut scopes = &self.restricted_scopes - &restricted;
         // The first administrator policy also restricts the `cluster` scope. Grant that scope too, unless the operator
         // gets full `system` rights, which include it.

@@ -10,6 +10,8 @@ pub use effect::{Direction, Effect, Logins};
 
 use crate::csv;
 
+use tessera_core::named_enum;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     Policy,
@@ -49,26 +51,15 @@ impl Kind {
     }
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Outcome {
-    #[default]
-    Copied,
-    Translated,
-    /// The item is migrated, but a part of it is left out.
-    Partial,
-    LeftOut,
-}
-
-impl Outcome {
-    pub const ALL: [Self; 4] = [Self::Copied, Self::Translated, Self::Partial, Self::LeftOut];
-
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Copied => "copied",
-            Self::Translated => "translated",
-            Self::Partial => "partial",
-            Self::LeftOut => "left out",
-        }
+named_enum! {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Outcome {
+        #[default]
+        Copied = "copied",
+        Translated = "translated",
+        /// The item is migrated, but a part of it is left out.
+        Partial = "partial",
+        LeftOut = "left out",
     }
 }
 

@@ -8,6 +8,7 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 use tessera_core::algo::foreign_hash::CryptScheme;
+use tessera_core::named_enum;
 
 use super::{
     UnusableHash, bcrypt_scheme, des_crypt, is_hex, ldap_style, md5_crypt, mysql, phpass, sha1_crypt,
@@ -59,22 +60,24 @@ impl HashSource {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Scheme {
-    Argon2,
-    Bcrypt,
-    BsdiCrypt,
-    DesCrypt,
-    /// Unsalted, as in OTRS.
-    HexSha256,
-    LdapStyle,
-    Md5Crypt,
-    MySql,
-    Pbkdf2,
-    Phpass,
-    Sha1Crypt,
-    Sha256Crypt,
-    Sha512Crypt,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(super) enum Scheme {
+        Argon2 = "Argon2",
+        Bcrypt = "bcrypt",
+        BsdiCrypt = "BSDi crypt",
+        DesCrypt = "DES crypt",
+        /// Unsalted, as in OTRS.
+        HexSha256 = "hex SHA-256",
+        LdapStyle = "LDAP-style",
+        Md5Crypt = "md5-crypt",
+        MySql = "MySQL",
+        Pbkdf2 = "PBKDF2",
+        Phpass = "phpass",
+        Sha1Crypt = "sha1-crypt",
+        Sha256Crypt = "sha256-crypt",
+        Sha512Crypt = "sha512-crypt",
+    }
 }
 
 impl Scheme {
@@ -90,24 +93,6 @@ impl Scheme {
             (is_hex(hash, 64), Self::HexSha256),
         ];
         marked.chain(others).find_map(|(is_match, scheme)| is_match.then_some(scheme))
-    }
-
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::Argon2 => "Argon2",
-            Self::Bcrypt => "bcrypt",
-            Self::BsdiCrypt => "BSDi crypt",
-            Self::DesCrypt => "DES crypt",
-            Self::HexSha256 => "hex SHA-256",
-            Self::LdapStyle => "LDAP-style",
-            Self::Md5Crypt => "md5-crypt",
-            Self::MySql => "MySQL",
-            Self::Pbkdf2 => "PBKDF2",
-            Self::Phpass => "phpass",
-            Self::Sha1Crypt => "sha1-crypt",
-            Self::Sha256Crypt => "sha256-crypt",
-            Self::Sha512Crypt => "sha512-crypt",
-        }
     }
 
     pub(super) const fn has_prefix(self) -> bool {

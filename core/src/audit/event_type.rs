@@ -1,6 +1,6 @@
 //! The event types. Their codes are frozen, because SIEM rules and stored filters depend on them.
 
-use crate::text::named_enum::named_enum;
+use crate::named_enum;
 
 named_enum! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::message::RecipientProblem;
+use crate::named_enum;
 use crate::record::{FirstFactor, TokenType};
-use crate::text::named_enum::named_enum;
 use crate::user::Serial;
 
 #[derive(Debug, Default)]

@@ -20,30 +20,19 @@ use self::enrollment::{Enrollment, Reason};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decision::Stop;
+use crate::named_enum;
 use crate::record::BlockV1;
 use crate::user::{Owner, RealmName, ResolverName, Serial};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PersonState {
-    New,
-    Reset,
-    Enrolled,
-    Blocked,
-    Departed,
-    Unknown,
-}
-
-impl PersonState {
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::New => "new",
-            Self::Reset => "reset",
-            Self::Enrolled => "enrolled",
-            Self::Blocked => "blocked",
-            Self::Departed => "departed",
-            Self::Unknown => "unknown",
-        }
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum PersonState {
+        New = "new",
+        Reset = "reset",
+        Enrolled = "enrolled",
+        Blocked = "blocked",
+        Departed = "departed",
+        Unknown = "unknown",
     }
 }
 

@@ -1,6 +1,6 @@
 //! The classes of errors that programs can tell apart.
 
-use crate::text::named_enum::named_enum;
+use crate::named_enum;
 
 named_enum! {
     /// The names appear in replies, and never change.

@@ -7,8 +7,8 @@ use super::{
     ImportError, ParsedTokens, dpw, duplicates, etoken, google_authenticator, keycloak, oath_csv, otpauth,
     pam_oath, privacyidea_csv, pskc, safenet, yubikey_csv,
 };
+use crate::named_enum;
 use crate::secret::random::Random;
-use crate::text::named_enum::named_enum;
 
 named_enum! {
     /// The format of a token file: the `type` of `admin/loadtokens`.
@@ -53,11 +53,6 @@ impl Format {
     #[must_use]
     pub const fn is_table(self) -> bool {
         matches!(self, Self::OathCsv | Self::PrivacyIdeaCsv | Self::DuoCsv)
-    }
-
-    #[must_use]
-    pub fn find(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|format| format.name() == name)
     }
 }
 
@@ -132,8 +127,8 @@ mod tests {
     fn format_names_match_api() {
         let names = Format::ALL.map(Format::name);
         assert_eq!(names[..7], ["aladdin-xml", "oathcsv", "yubikeycsv", "feitian", "pskc", "dpw", "dat"]);
-        assert_eq!(Format::find("pskc"), Some(Format::Pskc));
-        assert_eq!((Format::find("vasco"), Format::find("")), (None, None));
+        assert_eq!(Format::named("pskc"), Some(Format::Pskc));
+        assert_eq!((Format::named("vasco"), Format::named("")), (None, None));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use super::Row;
 use crate::decide::directory::user::split_login;
-use crate::text::named_enum::named_enum;
+use crate::named_enum;
 
 named_enum! {
     /// How to interpret a file's user column.
@@ -19,11 +19,6 @@ named_enum! {
 }
 
 impl OwnerMode {
-    #[must_use]
-    pub fn find(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|owners| owners.name() == name)
-    }
-
     /// Rewrites or removes the owner of each row.
     pub fn apply(self, rows: &mut [Row]) {
         for token in rows.iter_mut().map(|row| &mut row.token) {

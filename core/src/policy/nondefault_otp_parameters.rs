@@ -12,7 +12,8 @@ pub const APP_WARNING: &str = "Microsoft Authenticator and some other apps show 
 /// Returns the actions that select anything other than SHA-1, 6 digits and 30 seconds.
 #[must_use]
 pub fn nondefault_otp_actions(scope: &str, actions: &str) -> Vec<&'static str> {
-    let (Some(Scope::Selfservice), Ok(items)) = (Scope::find(scope.trim()), ActionMap::parse(actions)) else {
+    let (Some(Scope::Selfservice), Ok(items)) = (Scope::named(scope.trim()), ActionMap::parse(actions))
+    else {
         return Vec::new();
     };
     [

@@ -23,8 +23,8 @@ use super::set::{ColumnError, Policy, PolicySet};
 use super::value::{ActionValue, OtpPinMode};
 use crate::algo::radius::nas_identifier::NasKey;
 use crate::decision::{Refusal, Stop};
+use crate::named_enum;
 use crate::record::BoundAccount;
-use crate::text::named_enum::named_enum;
 use crate::time::time_zone::WallTime;
 use crate::user::PolicyName;
 

@@ -9,8 +9,8 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
 use super::scope::Scope;
+use crate::named_enum;
 use crate::record::{NamedRoleV1, PolicyV1};
-use crate::text::named_enum::named_enum;
 use crate::user::{PolicyName, RealmName};
 
 pub use holder::Holder;
@@ -84,7 +84,7 @@ impl Assignment {
     /// Returns the assignment that a policy belongs to, or `None` for a hand-written policy.
     pub(crate) fn from_policy(name: &PolicyName, scope: Scope, users: &str) -> Option<Self> {
         let (role_name, _) = name.as_str().strip_prefix("role_")?.split_once('_')?;
-        let role = Role::ALL.into_iter().find(|role| role.name() == role_name)?;
+        let role = Role::named(role_name)?;
         let assignment = Self { holder: Holder::from_condition(users)?, role };
         (scope.applies_to_administrators() && assignment.policy_name(scope) == *name).then_some(assignment)
     }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::text::named_enum::named_enum;
+use crate::named_enum;
 
 named_enum! {
     /// A policy scope, ordered by name. Names are case-sensitive.
@@ -39,11 +39,6 @@ named_enum! {
 }
 
 impl Scope {
-    #[must_use]
-    pub fn find(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|scope| scope.name() == name)
-    }
-
     /// Returns true if an empty `user` or `client` field defaults to `*`.
     #[must_use]
     pub const fn empty_means_wildcard(self) -> bool {
@@ -86,10 +81,10 @@ mod tests {
     #[test]
     fn lookup_requires_exact_name() {
         for scope in Scope::ALL {
-            assert_eq!(Scope::find(scope.name()), Some(scope));
+            assert_eq!(Scope::named(scope.name()), Some(scope));
         }
         for unknown in ["", "Admin", "getToken", "reporting.", "system "] {
-            assert_eq!(Scope::find(unknown), None, "{unknown}");
+            assert_eq!(Scope::named(unknown), None, "{unknown}");
         }
         assert!(Scope::ALL.is_sorted_by_key(|scope| scope.name()));
     }

@@ -43,14 +43,14 @@ impl PolicyFields {
     #[must_use]
     pub fn from_record(record: &PolicyV1) -> Self {
         let scope = none_as_empty(&record.scope);
-        let empty_is_wildcard = Scope::find(scope).is_some_and(Scope::empty_means_wildcard);
+        let empty_is_wildcard = Scope::named(scope).is_some_and(Scope::empty_means_wildcard);
         let or = |text: &str, fallback: &str| -> Box<str> {
             let text = none_as_empty(text);
             if text.is_empty() { fallback.into() } else { text.into() }
         };
         let default_user = if empty_is_wildcard { "*" } else { "" };
         // LinOTP ignores the client in some scopes, so existing policies leave it empty. Treat that as any client.
-        let any_client = Scope::find(scope).is_some_and(|scope| scope != Scope::Notification);
+        let any_client = Scope::named(scope).is_some_and(|scope| scope != Scope::Notification);
         let active = none_as_empty(&record.active);
         Self {
             active: active.is_empty() || active.eq_ignore_ascii_case("true"),
@@ -121,7 +121,7 @@ impl Policy {
     #[must_use]
     pub fn compile(name: PolicyName, record: Arc<PolicyV1>) -> Self {
         let fields = PolicyFields::from_record(&record);
-        let scope = Scope::find(&fields.scope);
+        let scope = Scope::named(&fields.scope);
         let items = match scope {
             Some(Scope::Reporting) => ActionMap::parse_allowing_duplicates(&fields.action),
             _ => ActionMap::parse(&fields.action),

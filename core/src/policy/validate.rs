@@ -79,7 +79,7 @@ pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, InvalidColumn> {
 
 /// Checks the names and values of a policy's actions.
 pub fn check_actions(scope: &str, items: &ActionMap) -> Result<(), InvalidAction> {
-    let known_scope = Scope::find(scope);
+    let known_scope = Scope::named(scope);
     if known_scope.is_none() && !is_misspelled_scope(scope, items) {
         return Err(InvalidAction::Scope(scope.into()));
     }

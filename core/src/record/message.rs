@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::named_enum;
 use crate::secret::Sealed;
-use crate::text::named_enum::named_enum;
 use crate::time::UnixMillis;
 use crate::user::{ProviderName, Serial, TransactionId};
 

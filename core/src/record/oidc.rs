@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::group::GroupV1;
 use super::{SessionV1, TokenType};
+use crate::named_enum;
 use crate::secret::Sealed;
-use crate::text::named_enum::named_enum;
 use crate::time::UnixMillis;
 use crate::user::{ApplicationName, Serial};
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::named_enum;
 use crate::secret::Sealed;
-use crate::text::named_enum::named_enum;
 use crate::time::UnixMillis;
 use crate::user::{RealmName, SinkName};
 

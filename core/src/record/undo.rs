@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::token::{TokenV1, UsageV1};
-use crate::text::named_enum::named_enum;
+use crate::named_enum;
 use crate::time::UnixMillis;
 use crate::user::{ResolverSpec, Serial};
 
@@ -23,11 +23,6 @@ named_enum! {
 }
 
 impl UndoAction {
-    #[must_use]
-    pub fn find(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|action| action.name() == name)
-    }
-
     /// Returns true if the entry has the whole token and its usage.
     #[must_use]
     pub const fn keeps_seed(self) -> bool {

@@ -65,7 +65,7 @@ impl NodeHealth {
         format!(
             "disk={free}/{total} clock={} audit={}",
             self.clock_offset_ms,
-            self.audit.map_or("ok", AuditProblem::code)
+            self.audit.map_or("ok", AuditProblem::name)
         )
     }
 
@@ -77,7 +77,7 @@ impl NodeHealth {
             Some(DiskSpace { free_bytes: free.parse().ok()?, total: total.parse().ok()? })
         });
         let clock_offset_ms = word("clock").and_then(|clock| clock.parse().ok()).unwrap_or_default();
-        let audit = AuditProblem::ALL.into_iter().find(|problem| word("audit") == Some(problem.code()));
+        let audit = word("audit").and_then(AuditProblem::named);
         Self { disk, clock_offset_ms, audit }
     }
 

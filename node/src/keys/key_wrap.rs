@@ -21,6 +21,8 @@ pub use self::pkcs11_helper::{HELPER_FLAG, run_helper};
 use crate::keys::entropy::NoEntropy;
 use crate::keys::secret_file::FileError;
 
+use tessera_core::named_enum;
+
 /// The random AES-256 key that encrypts one version of the key file.
 pub(crate) type DataKey = Zeroizing<[u8; 32]>;
 
@@ -49,22 +51,12 @@ pub struct CommandLine {
     pub arguments: Vec<String>,
 }
 
-/// The kind of [`Backend`] that wrapped a key file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WrapMethod {
-    Pkcs11,
-    Command,
-}
-
-impl WrapMethod {
-    pub(crate) const ALL: [Self; 2] = [Self::Pkcs11, Self::Command];
-
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Pkcs11 => "pkcs11",
-            Self::Command => "command",
-        }
+named_enum! {
+    /// The kind of [`Backend`] that wrapped a key file.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum WrapMethod {
+        Pkcs11 = "pkcs11",
+        Command = "command",
     }
 }
 

@@ -104,7 +104,7 @@ impl WrappedKeys {
             check_values.insert(KeyId(id.parse().ok()?), u64::from_str_radix(check, 16).ok()?.to_be_bytes());
         }
         Some(Self {
-            method: WrapMethod::ALL.into_iter().find(|known| known.name() == method)?,
+            method: WrapMethod::named(method)?,
             check_values,
             wrapped_data_key: BASE64.decode(data_key.strip_prefix("data-key ")?.as_bytes()).ok()?,
             content: BASE64.decode(content.strip_prefix("content ")?.as_bytes()).ok()?,

@@ -1,44 +1,23 @@
 //! Why a node could not serve a request.
 
 use tessera_connectors::admission::Bottleneck;
+use tessera_core::named_enum;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cause {
-    NoQuorum,
-    SlowDisk,
-    /// The node is starting, stopping, catching up or quarantined.
-    NotReady,
-    Overload,
-    Directory,
-    Hashing,
-    Contention,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Cause {
+        NoQuorum = "no_quorum",
+        SlowDisk = "slow_disk",
+        /// The node is starting, stopping, catching up or quarantined.
+        NotReady = "not_ready",
+        Overload = "overload",
+        Directory = "busy_directory",
+        Hashing = "hashing",
+        Contention = "contention",
+    }
 }
 
 impl Cause {
-    pub const ALL: [Self; 7] = [
-        Self::NoQuorum,
-        Self::SlowDisk,
-        Self::NotReady,
-        Self::Overload,
-        Self::Directory,
-        Self::Hashing,
-        Self::Contention,
-    ];
-
-    /// Returns the name in replies, logs and metrics.
-    #[must_use]
-    pub const fn code(self) -> &'static str {
-        match self {
-            Self::NoQuorum => "no_quorum",
-            Self::SlowDisk => "slow_disk",
-            Self::NotReady => "not_ready",
-            Self::Overload => "overload",
-            Self::Directory => "busy_directory",
-            Self::Hashing => "hashing",
-            Self::Contention => "contention",
-        }
-    }
-
     #[must_use]
     pub const fn message(self) -> &'static str {
         match self {

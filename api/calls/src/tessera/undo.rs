@@ -80,7 +80,7 @@ pub(crate) async fn restore(call: Call) -> Result<Reply, Failure> {
             let list = if is_warning { &mut value.warnings } else { &mut value.skipped };
             list.push(proto::SkippedToken {
                 serial: serial.to_owned(),
-                code: reason.code().to_owned(),
+                code: reason.name().to_owned(),
                 reason: reason.to_string(),
             });
         }

@@ -1,61 +1,34 @@
 //! Reasons for dropping a RADIUS packet.
 
+use tessera_core::named_enum;
 use tessera_texts::{Language, msg};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum DropReason {
-    UnknownClient,
-    /// The Message-Authenticator or the authenticator of an Accounting-Request is wrong.
-    WrongSecret,
-    /// The Message-Authenticator is missing.
-    Unsigned,
-    /// Not a valid RADIUS packet.
-    Malformed,
-    /// The port does not serve this type of request.
-    UnsupportedCode,
-    /// The TLS handshake failed.
-    Handshake,
-    /// The node is overloaded or shutting down.
-    Busy,
-    /// An identical packet is already being processed.
-    Duplicate,
-    /// The stored shared secret cannot be decrypted.
-    UnreadableSecret,
-    /// The packet's NAS-Identifier does not match any of the RADIUS clients configured for its source address.
-    UnknownNasIdentifier,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum DropReason {
+        UnknownClient = "unknown_client",
+        /// The Message-Authenticator or the authenticator of an Accounting-Request is wrong.
+        WrongSecret = "wrong_secret",
+        /// The Message-Authenticator is missing.
+        Unsigned = "unsigned",
+        /// Not a valid RADIUS packet.
+        Malformed = "malformed",
+        /// The port does not serve this type of request.
+        UnsupportedCode = "no_login",
+        /// The TLS handshake failed.
+        Handshake = "handshake",
+        /// The node is overloaded or shutting down.
+        Busy = "busy",
+        /// An identical packet is already being processed.
+        Duplicate = "duplicate",
+        /// The stored shared secret cannot be decrypted.
+        UnreadableSecret = "unreadable_secret",
+        /// The packet's NAS-Identifier does not match any of the RADIUS clients configured for its source address.
+        UnknownNasIdentifier = "unknown_nas_identifier",
+    }
 }
 
 impl DropReason {
-    pub const ALL: [Self; 10] = [
-        Self::UnknownClient,
-        Self::WrongSecret,
-        Self::Unsigned,
-        Self::Malformed,
-        Self::UnsupportedCode,
-        Self::Handshake,
-        Self::Busy,
-        Self::Duplicate,
-        Self::UnreadableSecret,
-        Self::UnknownNasIdentifier,
-    ];
-
-    /// Returns the metric label.
-    #[must_use]
-    pub const fn label(self) -> &'static str {
-        match self {
-            Self::UnknownClient => "unknown_client",
-            Self::WrongSecret => "wrong_secret",
-            Self::Unsigned => "unsigned",
-            Self::Malformed => "malformed",
-            Self::UnsupportedCode => "no_login",
-            Self::Handshake => "handshake",
-            Self::Busy => "busy",
-            Self::Duplicate => "duplicate",
-            Self::UnreadableSecret => "unreadable_secret",
-            Self::UnknownNasIdentifier => "unknown_nas_identifier",
-        }
-    }
-
     /// Returns the explanation shown to administrators.
     #[must_use]
     pub const fn message(self, language: Language) -> &'static str {

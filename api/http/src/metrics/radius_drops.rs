@@ -35,8 +35,7 @@ impl DropTracker {
         );
         let all = IntCounterVec::new(opts, &["reason"])?;
         registry.register(Box::new(all.clone()))?;
-        let counters =
-            DropReason::ALL.map(|reason| (reason, all.with_label_values(&[reason.label()]))).into();
+        let counters = DropReason::ALL.map(|reason| (reason, all.with_label_values(&[reason.name()]))).into();
         Ok(Self { counters, last: Mutex::default() })
     }
 

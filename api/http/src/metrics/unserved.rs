@@ -25,7 +25,7 @@ impl UnservedRequests {
         registry.register(Box::new(counters.clone()))?;
         let series = |cause: Cause| Series {
             cause,
-            counter: counters.with_label_values(&[cause.code()]),
+            counter: counters.with_label_values(&[cause.name()]),
             logged_at: Mutex::default(),
         };
         Ok(Self(Cause::ALL.map(series)))
@@ -42,7 +42,7 @@ impl UnservedRequests {
             *logged_at = Some(Instant::now());
             drop(logged_at);
             tracing::warn!(
-                cause = cause.code(),
+                cause = cause.name(),
                 total = counter.get(),
                 "failed to serve a request: {}",
                 cause.message()

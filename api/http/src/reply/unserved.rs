@@ -62,9 +62,9 @@ impl Reply {
                 "try again"
             };
             error.message = format!("{}; {advice}", cause.message());
-            error.cause = Some(cause.code());
+            error.cause = Some(cause.name());
         }
-        self.header(CAUSE_HEADER, HeaderValue::from_static(cause.code()))
+        self.header(CAUSE_HEADER, HeaderValue::from_static(cause.name()))
     }
 }
 

@@ -96,14 +96,8 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
         owner: text("owner"),
         owner_realm: text("owner_realm"),
         application: text("application"),
-        events: EventFilter::ALL
-            .into_iter()
-            .find(|option| option.code() == show)
-            .ok_or_else(|| unknown("show"))?,
-        time: TimeFilter::ALL
-            .into_iter()
-            .find(|option| option.code() == time)
-            .ok_or_else(|| unknown("time"))?,
+        events: EventFilter::named(&show).ok_or_else(|| unknown("show"))?,
+        time: TimeFilter::named(&time).ok_or_else(|| unknown("time"))?,
         from,
         to,
         include_reads: params.flag("looked")?.unwrap_or(include_reads),

@@ -1,37 +1,26 @@
 //! Options of the audit log search form.
 
+use tessera_core::named_enum;
 use tessera_core::text::percent::url_encode;
 use tessera_texts::{Language, msg};
 
 use super::login_filter::LoginFilter;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum EventFilter {
-    #[default]
-    All,
-    /// Rejected requests.
-    Refused,
-    /// Changes made by administrators.
-    Changes,
-    /// User and administrator logins.
-    Logins,
+named_enum! {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub enum EventFilter {
+        #[default]
+        All = "",
+        /// Rejected requests.
+        Refused = "refused",
+        /// Changes made by administrators.
+        Changes = "changes",
+        /// User and administrator logins.
+        Logins = "logins",
+    }
 }
 
 impl EventFilter {
-    /// All variants in display order.
-    pub const ALL: [Self; 4] = [Self::All, Self::Refused, Self::Changes, Self::Logins];
-
-    /// Returns the query string value.
-    #[must_use]
-    pub const fn code(self) -> &'static str {
-        match self {
-            Self::All => "",
-            Self::Refused => "refused",
-            Self::Changes => "changes",
-            Self::Logins => "logins",
-        }
-    }
-
     pub const fn label(self, language: Language) -> &'static str {
         match self {
             Self::All => language.say(msg::common_all),
@@ -42,36 +31,23 @@ impl EventFilter {
     }
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum TimeFilter {
-    #[default]
-    Any,
-    /// Since midnight.
-    Today,
-    /// The last 7 days.
-    Week,
-    /// The last 30 days.
-    Month,
-    /// A custom date range.
-    Custom,
+named_enum! {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub enum TimeFilter {
+        #[default]
+        Any = "",
+        /// Since midnight.
+        Today = "today",
+        /// The last 7 days.
+        Week = "7",
+        /// The last 30 days.
+        Month = "30",
+        /// A custom date range.
+        Custom = "days",
+    }
 }
 
 impl TimeFilter {
-    /// All variants in display order.
-    pub const ALL: [Self; 5] = [Self::Any, Self::Today, Self::Week, Self::Month, Self::Custom];
-
-    /// Returns the query string value.
-    #[must_use]
-    pub const fn code(self) -> &'static str {
-        match self {
-            Self::Any => "",
-            Self::Today => "today",
-            Self::Week => "7",
-            Self::Month => "30",
-            Self::Custom => "days",
-        }
-    }
-
     pub const fn label(self, language: Language) -> &'static str {
         match self {
             Self::Any => language.say(msg::audit_any_time),
@@ -116,8 +92,8 @@ impl Search {
             ("owner_realm", &self.owner_realm),
             ("application", &self.application),
             ("method", &self.method),
-            ("show", show.code()),
-            ("time", self.time.code()),
+            ("show", show.name()),
+            ("time", self.time.name()),
             ("from", &self.from),
             ("to", &self.to),
             ("looked", include_reads),

@@ -21,7 +21,7 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
     for name in installation.settings_under("Policy.").filter_map(|(key, _)| key.strip_suffix(".scope")) {
         let field = |field: &str| installation.setting(&format!("Policy.{name}.{field}")).unwrap_or_default();
         let entry = plan.report.entry(Kind::Policy, name);
-        let Some(scope) = Scope::find(field("scope")) else {
+        let Some(scope) = Scope::named(field("scope")) else {
             entry.mark_left_out(format!("Tessera has no scope {}", field("scope")));
             continue;
         };

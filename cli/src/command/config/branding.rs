@@ -63,7 +63,7 @@ pub(crate) struct EditMail {
 
 impl EditMail {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let kind = MailKind::find(&self.kind).context("unknown email")?;
+        let kind = MailKind::named(&self.kind).context("unknown email")?;
         let body = self.body_file.as_deref().map(read_text).transpose()?;
         let mut changes = Vec::new();
         for (part, text) in MailPart::ALL.into_iter().zip([self.subject, body]) {

@@ -8,23 +8,15 @@ use super::describe::current;
 use super::item::{Item, ItemChange, ItemId, Kind};
 use super::masking::{is_confidential, masked_as};
 use crate::context::Context;
+use crate::named_enum;
 use crate::settings::branding::LOGO_KEY;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Operation {
-    Added,
-    Changed,
-    Removed,
-}
-
-impl Operation {
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Added => "added",
-            Self::Changed => "changed",
-            Self::Removed => "removed",
-        }
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Operation {
+        Added = "added",
+        Changed = "changed",
+        Removed = "removed",
     }
 }
 

@@ -10,6 +10,7 @@ use crate::decide::tokens::revocation::is_enrolled;
 use crate::decide::usage::idle::{IdlePeriod, stored_mark};
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
+use crate::named_enum;
 use crate::record::{LeaverMarkV1, LeaverReason, TokenHead, TokenType, TokenV1, UsageV1};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::time::UnixMillis;
@@ -18,25 +19,14 @@ use crate::user::{Owner, ResolverSpec, Serial, UserId};
 /// Tokens per transaction. Each owner may need a few lookups, and a request's lookups are limited.
 pub const BATCH_SIZE: usize = 100;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
-    /// Disables the token and starts the time until its removal.
-    Disable,
-    Remove,
-    /// Cancels the removal because the owner is back. The token stays disabled: the ID may have been reused.
-    Keep,
-}
-
-impl Step {
-    pub const ALL: [Self; 3] = [Self::Disable, Self::Remove, Self::Keep];
-
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Disable => "disable",
-            Self::Remove => "remove",
-            Self::Keep => "keep",
-        }
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Step {
+        /// Disables the token and starts the time until its removal.
+        Disable = "disable",
+        Remove = "remove",
+        /// Cancels the removal because the owner is back. The token stays disabled: the ID may have been reused.
+        Keep = "keep",
     }
 }
 

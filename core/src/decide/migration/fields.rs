@@ -6,6 +6,7 @@ use zeroize::Zeroizing;
 use super::source::{SourcePin, SourceToken};
 use crate::algo::foreign_hash::ForeignHash;
 use crate::decide::tokens::passkey_standing::PASSWORD_SHOWN_KEY;
+use crate::named_enum;
 use crate::record::{CREDENTIAL_ID, Fingerprint, InfoValue, MigratedTokenV1, Pin, TokenV1};
 use crate::secret::{KeyId, Keyring, Purpose, SealError, Sealed, constant_time_eq, hmac_sha256};
 use crate::token::{SHARED_SECRET, pw};
@@ -14,52 +15,22 @@ use crate::user::Serial;
 /// The token info keys that identify a security key, which has no seed.
 const DEVICE_KEYS: [&str; 2] = [CREDENTIAL_ID, "keyHandle"];
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Field {
-    /// The token type, and the seed or security key.
-    Seed,
-    Pin,
-    DevicePin,
-    Owner,
-    Realms,
-    Active,
-    Description,
-    Digits,
-    /// The look-ahead windows and the failure limit.
-    Limits,
-    Info,
-}
-
-impl Field {
-    /// All fields, in the order of [`MigratedTokenV1::fields`]. Only append to this list.
-    pub const ALL: [Self; 10] = [
-        Self::Seed,
-        Self::Pin,
-        Self::DevicePin,
-        Self::Owner,
-        Self::Realms,
-        Self::Active,
-        Self::Description,
-        Self::Digits,
-        Self::Limits,
-        Self::Info,
-    ];
-
-    /// Returns the name used in replies.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Seed => "seed",
-            Self::Pin => "pin",
-            Self::DevicePin => "device_pin",
-            Self::Owner => "owner",
-            Self::Realms => "realms",
-            Self::Active => "active",
-            Self::Description => "description",
-            Self::Digits => "digits",
-            Self::Limits => "limits",
-            Self::Info => "info",
-        }
+named_enum! {
+    /// The fields, in the order of [`MigratedTokenV1::fields`]. Only append to this list.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Field {
+        /// The token type, and the seed or security key.
+        Seed = "seed",
+        Pin = "pin",
+        DevicePin = "device_pin",
+        Owner = "owner",
+        Realms = "realms",
+        Active = "active",
+        Description = "description",
+        Digits = "digits",
+        /// The look-ahead windows and the failure limit.
+        Limits = "limits",
+        Info = "info",
     }
 }
 

@@ -19,6 +19,7 @@ use crate::decide::directory::{
 };
 use crate::decision::Stop;
 use crate::decision::availability::Outage;
+use crate::named_enum;
 use crate::record::{IndexKey, Key};
 use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::settings::organizations::Organizations;
@@ -27,39 +28,29 @@ use crate::user::{Owner, RealmName, ResolverSpec};
 /// With a login, this is the ID under which its blocks are kept once someone else has the real one. No resolver knows it.
 pub(super) const SET_ASIDE: &str = "former account of ";
 
-/// Why an account counts as the person's.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Match {
-    /// The same ID, and either the same login or an ID that is unique. The only certain match.
-    SameId,
-    /// The same short ID, in a resolver that is down.
-    UncheckedId,
-    /// The same login, in another resolver of the realm.
-    Namesake,
-    /// The same login, now or when last seen, in the same organization.
-    Organization,
-    /// Tokens were moved between the two.
-    Moved,
-    /// It last had the login, in the same resolver or with a second factor in one of the person's realms.
-    Earlier,
+named_enum! {
+    /// Why an account counts as the person's.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Match {
+        /// The same ID, and either the same login or an ID that is unique. The only certain match.
+        SameId = "same_id",
+        /// The same short ID, in a resolver that is down.
+        UncheckedId = "unchecked_id",
+        /// The same login, in another resolver of the realm.
+        Namesake = "namesake",
+        /// The same login, now or when last seen, in the same organization.
+        Organization = "organization",
+        /// Tokens were moved between the two.
+        Moved = "moved",
+        /// It last had the login, in the same resolver or with a second factor in one of the person's realms.
+        Earlier = "earlier_account",
+    }
 }
 
 impl Match {
     #[must_use]
     pub const fn is_certain(self) -> bool {
         matches!(self, Self::SameId)
-    }
-
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::SameId => "same_id",
-            Self::UncheckedId => "unchecked_id",
-            Self::Namesake => "namesake",
-            Self::Organization => "organization",
-            Self::Moved => "moved",
-            Self::Earlier => "earlier_account",
-        }
     }
 }
 

@@ -8,6 +8,7 @@ use crate::decide::directory::known_logins::required_factor;
 use crate::decide::directory::user::{KnownUser, realms_of};
 use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
 use crate::decision::Stop;
+use crate::named_enum;
 use crate::policy::catalogue::Action;
 use crate::policy::value::ActionValue;
 use crate::user::{Owner, RealmName, ResolverSpec, Serial};
@@ -48,49 +49,30 @@ impl TokenOwnership {
     }
 }
 
-/// Why a person is in their state. Of several that reach equally far, the one declared last is shown.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Reason {
-    #[default]
-    NeverEnrolled,
-    /// A device awaits its first pairing.
-    SetupUnfinished,
-    /// An administrator or the user removed the last token on purpose.
-    TokensRemoved,
-    Outage,
-    /// Another server has verified the person's second factor, or a policy could forward them to one.
-    Forwarded,
-    Namesake,
-    TokenElsewhere,
-    /// The last token was reassigned, or removed automatically.
-    TokenLost,
-    /// A possible account has a token or a block.
-    LinkedToken,
-    Token,
-    Departed,
-    /// All tokens were disabled while the user had only one on another server.
-    ForwardingBlocked,
-    Blocked,
-}
-
-impl Reason {
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::NeverEnrolled => "never_enrolled",
-            Self::SetupUnfinished => "setup_unfinished",
-            Self::TokensRemoved => "tokens_removed",
-            Self::Outage => "outage",
-            Self::Forwarded => "forwarded",
-            Self::Namesake => "namesake",
-            Self::TokenElsewhere => "token_elsewhere",
-            Self::TokenLost => "token_lost",
-            Self::LinkedToken => "linked_token",
-            Self::Token => "token",
-            Self::Departed => "departed",
-            Self::ForwardingBlocked => "forwarding_blocked",
-            Self::Blocked => "blocked",
-        }
+named_enum! {
+    /// Why a person is in their state. Of several that reach equally far, the one declared last is shown.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Reason {
+        #[default]
+        NeverEnrolled = "never_enrolled",
+        /// A device awaits its first pairing.
+        SetupUnfinished = "setup_unfinished",
+        /// An administrator or the user removed the last token on purpose.
+        TokensRemoved = "tokens_removed",
+        Outage = "outage",
+        /// Another server has verified the person's second factor, or a policy could forward them to one.
+        Forwarded = "forwarded",
+        Namesake = "namesake",
+        TokenElsewhere = "token_elsewhere",
+        /// The last token was reassigned, or removed automatically.
+        TokenLost = "token_lost",
+        /// A possible account has a token or a block.
+        LinkedToken = "linked_token",
+        Token = "token",
+        Departed = "departed",
+        /// All tokens were disabled while the user had only one on another server.
+        ForwardingBlocked = "forwarding_blocked",
+        Blocked = "blocked",
     }
 }
 

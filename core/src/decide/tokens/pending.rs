@@ -17,6 +17,7 @@ use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, app_labels, check_realm_limits};
 use crate::decision::{Refusal, Stop};
+use crate::named_enum;
 use crate::record::{IndexKey, InfoValue, Record, SessionStage, TokenType, TokenV1, token_info};
 use crate::time::UnixMillis;
 use crate::token::init::Init;
@@ -37,25 +38,17 @@ const VALIDITY_KEY: &str = "challenge_validity_time";
 /// Time allowed for setting up a token, long enough to install an app.
 const SETUP_TIMEOUT_SECONDS: i64 = 600;
 
-/// Where an enrollment was started. Used to select which pending enrollments to discard.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum EnrollmentOrigin {
-    Portal,
-    Login,
-    Administrator,
+named_enum! {
+    /// Where an enrollment was started. Used to select which pending enrollments to discard.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(crate) enum EnrollmentOrigin {
+        Portal = "portal",
+        Login = "login",
+        Administrator = "administrator",
+    }
 }
 
 impl EnrollmentOrigin {
-    pub(crate) const ALL: [Self; 3] = [Self::Portal, Self::Login, Self::Administrator];
-
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Portal => "portal",
-            Self::Login => "login",
-            Self::Administrator => "administrator",
-        }
-    }
-
     pub(crate) fn is_origin_of(self, token: &TokenV1) -> bool {
         is_pending(token) && token_info::text(&token.info, ORIGIN_KEY) == Some(self.name())
     }

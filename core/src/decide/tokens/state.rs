@@ -8,6 +8,7 @@ use crate::decide::person::factor::stored_awaits_setup;
 use crate::decide::protection::unfamiliar;
 use crate::decide::usage::limits::{check_limits, find_exceeded_limit};
 use crate::decide::usage::lockout::Lock;
+use crate::named_enum;
 use crate::record::token_info::{self, FORWARD_SERIAL, read_date};
 use crate::record::{Key, TokenHead, TokenType, TokenV1, UsageV1};
 use crate::state::StateRead;
@@ -17,31 +18,33 @@ use crate::time::validity_date::parse_validity;
 /// Tokens count as expiring during their last two weeks, which leaves time to get a replacement.
 const EXPIRY_WARNING_SECONDS: u64 = 14 * 86_400;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum TokenState {
-    /// Awaits its setup, such as an invitation's placeholder.
-    Pending,
-    Lost,
-    /// Belongs to a former holder of the owner's ID, or forwards to a token that may not be used.
-    Suspended,
-    Disabled,
-    /// Locked after too many failures, everywhere or for unfamiliar networks.
-    Locked,
-    /// Its limits cannot be read, or its forward target is missing.
-    Corrupt,
-    NotYetValid,
-    /// Has reached a usage limit, or has no code left.
-    UsedUp,
-    Expired,
-    Expiring,
-    Unassigned,
-    /// Has never accepted an OTP.
-    Unused,
-    Ready,
-    /// Enabled, but its owner no longer exists. Only a resolver can tell, so scans never find this state.
-    Orphaned,
-    /// Not valid for the login at hand. Only a page that is about one realm shows this state.
-    Forbidden,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum TokenState {
+        /// Awaits its setup, such as an invitation's placeholder.
+        Pending = "pending",
+        Lost = "lost",
+        /// Belongs to a former holder of the owner's ID, or forwards to a token that may not be used.
+        Suspended = "suspended",
+        Disabled = "disabled",
+        /// Locked after too many failures, everywhere or for unfamiliar networks.
+        Locked = "locked",
+        /// Its limits cannot be read, or its forward target is missing.
+        Corrupt = "corrupt",
+        NotYetValid = "not_yet_valid",
+        /// Has reached a usage limit, or has no code left.
+        UsedUp = "used_up",
+        Expired = "expired",
+        Expiring = "expiring",
+        Unassigned = "unassigned",
+        /// Has never accepted an OTP.
+        Unused = "unused",
+        Ready = "ready",
+        /// Enabled, but its owner no longer exists. Only a resolver can tell, so scans never find this state.
+        Orphaned = "orphaned",
+        /// Not valid for the login at hand. Only a page that is about one realm shows this state.
+        Forbidden = "forbidden",
+    }
 }
 
 impl TokenState {
@@ -61,28 +64,6 @@ impl TokenState {
         Self::Unassigned,
         Self::Ready,
     ];
-
-    /// Returns the name used in URLs, the API and the CLI.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Pending => "pending",
-            Self::Lost => "lost",
-            Self::Suspended => "suspended",
-            Self::Disabled => "disabled",
-            Self::Locked => "locked",
-            Self::Corrupt => "corrupt",
-            Self::NotYetValid => "not_yet_valid",
-            Self::UsedUp => "used_up",
-            Self::Expired => "expired",
-            Self::Expiring => "expiring",
-            Self::Unassigned => "unassigned",
-            Self::Unused => "unused",
-            Self::Ready => "ready",
-            Self::Orphaned => "orphaned",
-            Self::Forbidden => "forbidden",
-        }
-    }
 
     /// Returns true if the token's owner can log in with it.
     #[must_use]

@@ -4,8 +4,8 @@ use tessera_texts::{Language, Text, msg, say, text};
 
 use super::NAME_KEY;
 use crate::message::template::{Mail, MailText, MessageValues, OTP_PLACEHOLDER};
+use crate::named_enum;
 use crate::secret::SecretText;
-use crate::text::named_enum::named_enum;
 
 const LINK: &str = "${link}";
 /// Values from a user directory are truncated to this many characters.
@@ -61,11 +61,6 @@ impl From<&TemplateError> for Text {
 }
 
 impl MailKind {
-    #[must_use]
-    pub fn find(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.name() == name)
-    }
-
     /// Returns the key of the setting that overrides the default template.
     #[must_use]
     pub fn key(self, part: MailPart) -> String {

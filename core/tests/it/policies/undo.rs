@@ -74,7 +74,7 @@ impl Site {
     #[track_caller]
     fn undo_selected(&mut self, filter: UndoFilter) -> Vec<&'static str> {
         let batch = self.state.run(&RestoreTokens { filter, ..RestoreTokens::default() }).unwrap();
-        batch.tokens.iter().map(|token| token.skipped.map_or("restored", |reason| reason.code())).collect()
+        batch.tokens.iter().map(|token| token.skipped.map_or("restored", |reason| reason.name())).collect()
     }
 
     fn operations(&mut self, limit: usize) -> OperationList {

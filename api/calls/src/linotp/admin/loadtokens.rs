@@ -232,7 +232,7 @@ fn read(
     form: &ImportReplyFormat,
 ) -> Result<(ImportOptions, SecretText), ReadError> {
     let kind = params.non_empty("type").ok_or_else(|| ReadError::Json(empty_file_error()))?.to_owned();
-    let format = Format::find(&kind).ok_or_else(|| {
+    let format = Format::named(&kind).ok_or_else(|| {
         let formats = Format::ALL.map(Format::name).join(", ");
         ReadError::Formatted(format!("Unknown file type: {kind}. Supported types: {formats}").into())
     })?;

@@ -150,7 +150,7 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let [scope, action] = ["scope", "action"].map(|key| params.text(key).unwrap_or_default());
     let preview = PreviewLostRights { saved: Some(request.clone()), ..PreviewLostRights::default() };
     let lockout =
-        match Scope::find(scope.trim()) == Some(Scope::Authorization) || has_authorization_policies(&call) {
+        match Scope::named(scope.trim()) == Some(Scope::Authorization) || has_authorization_policies(&call) {
             true => sign_in_warning(&call, preview).await,
             false => None,
         };

@@ -94,7 +94,7 @@ impl AuditPage<'_> {
                 div.head { h1 { (language.say(msg::common_audit_log)) } }
                 (self.form(language))
                 div #found {
-                    input type="hidden" form="seek" name="show" value=(self.search.events.code());
+                    input type="hidden" form="seek" name="show" value=(self.search.events.name());
                     @if let Some(filter) = &self.login_filter { (filter) }
                     div.tools {
                         (self.chips(language))
@@ -126,7 +126,7 @@ impl AuditPage<'_> {
     fn form(&self, language: Language) -> Html {
         let Search { text, time, from, to, include_reads, application, method, owner, owner_realm, .. } =
             self.search;
-        let time_options = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
+        let time_options = TimeFilter::ALL.map(|time| (time.name(), time.label(language)));
         let groups = [
             ("", language.say(msg::audit_any_method)),
             (ONE_FACTOR, language.say(msg::audit_one_factor_only)),
@@ -149,7 +149,7 @@ impl AuditPage<'_> {
                 }
                 label.span {
                     span.hidden { (language.say(msg::common_time)) }
-                    (dropdown("time", &time_options, time.code()))
+                    (dropdown("time", &time_options, time.name()))
                 }
                 label.span {
                     span.hidden { (language.say(msg::common_method)) }

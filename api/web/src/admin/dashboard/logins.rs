@@ -75,7 +75,7 @@ impl Logins {
                     h2 { (language.say(msg::common_logins)) }
                     nav.chips aria-label=(language.say(msg::dashboard_period)) {
                         @for period in Period::ALL {
-                            a.chip href={ "/manage/?period=" (period.code()) } aria-current=[(period == self.period).then_some("true")] {
+                            a.chip href={ "/manage/?period=" (period.name()) } aria-current=[(period == self.period).then_some("true")] {
                                 (period.label(language))
                             }
                         }

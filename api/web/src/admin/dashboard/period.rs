@@ -3,17 +3,20 @@
 use std::ops::Range;
 
 use tessera_api_ops::login_stats::recent_hours;
+use tessera_core::named_enum;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
 use tessera_texts::{Language, msg};
 
 use crate::components::timestamp::format_month_day;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Period {
-    Day,
-    Week,
-    Month,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(super) enum Period {
+        Day = "24h",
+        Week = "7d",
+        Month = "30d",
+    }
 }
 
 /// The time span of one bar.
@@ -23,18 +26,8 @@ pub(super) struct Interval {
 }
 
 impl Period {
-    pub(super) const ALL: [Self; 3] = [Self::Day, Self::Week, Self::Month];
-
     pub(super) fn parse(code: Option<&str>) -> Self {
-        Self::ALL.into_iter().find(|period| Some(period.code()) == code).unwrap_or(Self::Day)
-    }
-
-    pub(super) const fn code(self) -> &'static str {
-        match self {
-            Self::Day => "24h",
-            Self::Week => "7d",
-            Self::Month => "30d",
-        }
+        code.and_then(Self::named).unwrap_or(Self::Day)
     }
 
     pub(super) const fn label(self, language: Language) -> &'static str {

@@ -57,7 +57,7 @@ impl Draft {
 
     /// Creates a draft with the given action. It applies to all users if that is the scope's default.
     pub(crate) fn from_template(scope: &str, action: &str, name: &str) -> Self {
-        let empty_means_all = Scope::find(scope).is_some_and(Scope::empty_means_wildcard);
+        let empty_means_all = Scope::named(scope).is_some_and(Scope::empty_means_wildcard);
         let fields = PolicyFields {
             active: true,
             scope: scope.into(),
@@ -76,7 +76,7 @@ impl Draft {
         let text = |name: &str| params.text(name).unwrap_or_default().to_owned();
         let mut errors = Vec::new();
         let scope = form.text("scope", |value| value);
-        let parsed_scope = Scope::find(&scope);
+        let parsed_scope = Scope::named(&scope);
         let empty_means_all = parsed_scope.is_some_and(Scope::empty_means_wildcard);
         let or_wildcard =
             |submitted: Option<&str>, value: String, fill_empty: bool| match submitted.map(str::trim) {
@@ -177,7 +177,7 @@ impl FormFields<'_> {
         });
         let mut fields: Vec<_> = fields.filter(|(position, _)| Some(*position) != drop_index).collect();
         fields.sort_by_key(|(position, _)| *position);
-        let scope = self.0.text("s.scope").and_then(Scope::find);
+        let scope = self.0.text("s.scope").and_then(Scope::named);
         let added =
             self.0.text("add").map(|key| Entry { key: key.to_owned(), value: initial_value(scope, key) });
         fields.into_iter().map(|(_, entry)| entry).chain(added).collect()

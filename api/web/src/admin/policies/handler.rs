@@ -280,7 +280,7 @@ async fn form(
     let realms = configuration.realms.keys().map(ToString::to_string);
     let realms: Vec<String> = realms.filter(|realm| realm != ADMIN_REALM).collect();
     let PolicyFields { scope, action, .. } = &dry_run.policy.fields;
-    let scope = Scope::find(scope);
+    let scope = Scope::named(scope);
     let (actions, choices) = (convert::actions(scope, action), convert::available_actions(scope, action));
     let error = |problem: &PolicyFieldError| FieldError {
         field: Some(problem.field.clone()),

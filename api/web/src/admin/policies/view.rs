@@ -78,7 +78,7 @@ pub(crate) fn url(name: &str) -> String {
 
 impl Policy {
     pub(crate) fn title(&self, language: Language) -> String {
-        if let Some((assignment, scope)) = self.role.as_ref().zip(Scope::find(&self.scope)) {
+        if let Some((assignment, scope)) = self.role.as_ref().zip(Scope::named(&self.scope)) {
             return format!("{}: {}", role_label(language, assignment.role), scope_label(language, scope));
         }
         if let Some(title) = templates::title(language, self) {

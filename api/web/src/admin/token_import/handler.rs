@@ -102,7 +102,7 @@ impl Upload {
         self.file = name;
         let text = token_import::decode_file(&call.params, content)
             .map_err(|error| language.localize(&error.into_text()))?;
-        let format = match Format::find(&self.format).ok_or_else(|| detect_format(text.expose())) {
+        let format = match Format::named(&self.format).ok_or_else(|| detect_format(text.expose())) {
             // Any two words on a line parse as a daily password.
             Err(Some(Format::Dpw)) => return Err(say!(language, import_lines_two_words_each)),
             Ok(format) | Err(Some(format)) => format,

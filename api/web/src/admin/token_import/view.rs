@@ -160,7 +160,7 @@ impl Import<'_> {
                 @if format == "google-authenticator" {
                     (field("user", language.say(msg::import_owners_username), "", None, &text("user", "text", sent("user"))))
                 }
-                @if needs_table_options && Format::find(format).is_none_or(Format::is_table) {
+                @if needs_table_options && Format::named(format).is_none_or(Format::is_table) {
                     (table_fields(language, columns, delimiter))
                 }
                 @if format == "duo-csv" {

@@ -19,7 +19,7 @@ pub fn problem(node: u64, problem: AuditProblem) -> Finding {
         }
     };
     let message = text!(doctor_title, title);
-    Finding::serious(problem.code(), message, fix).about(AffectedObject::Node, &[node])
+    Finding::serious(problem.name(), message, fix).about(AffectedObject::Node, &[node])
 }
 
 /// Reports lost rows that retention would still keep.

@@ -232,7 +232,7 @@ fn codes_in_sources() -> BTreeSet<String> {
     let sources: String = checks.chain(others).map(|path| std::fs::read_to_string(path).unwrap()).collect();
     let code = regex::Regex::new(r#""([a-z]+(?:_[a-z]+)+)","#).unwrap();
     let literals = code.captures_iter(&sources).map(|found| found[1].to_owned());
-    literals.chain(AuditProblem::ALL.map(|problem| problem.code().to_owned())).collect()
+    literals.chain(AuditProblem::ALL.map(|problem| problem.name().to_owned())).collect()
 }
 
 fn render((finding, note): &Example) -> String {

@@ -154,7 +154,7 @@ impl Request for ExplainLogins {
         let stored = cx.view.configuration();
         let (explained, mut reports) = (self.0.decide(cx)?, Vec::new());
         let user = user.as_deref().unwrap_or_default().trim();
-        if user.is_empty() || !scope.as_deref().and_then(Scope::find).is_some_and(decides_logins) {
+        if user.is_empty() || !scope.as_deref().and_then(Scope::named).is_some_and(decides_logins) {
             return Ok((explained, reports));
         }
         // A draft must not grant its sender any permission.

@@ -119,7 +119,7 @@ fn lists_user(column: &str, user: &str) -> bool {
 }
 
 pub(super) fn parse_scope(name: &str) -> Result<Scope, Refusal> {
-    Scope::find(name).ok_or_else(|| Refusal::Invalid(text!(error_unknown_scope_name, name)).about("scope"))
+    Scope::named(name).ok_or_else(|| Refusal::Invalid(text!(error_unknown_scope_name, name)).about("scope"))
 }
 
 impl Request for GetPolicy {

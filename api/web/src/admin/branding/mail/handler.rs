@@ -15,7 +15,7 @@ use crate::layout::Section;
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;
     ctx.require_permission("system/read")?;
-    let kind = MailKind::find(call.path_param("kind"))
+    let kind = MailKind::named(call.path_param("kind"))
         .ok_or_else(|| Refusal::invalid("kind", "expected invitation, reminder or notice"))?;
     let title = mail_name(ctx.language, kind);
     let action = call.params.text("action").filter(|_| call.page_request.is_post);
