@@ -9,7 +9,7 @@ pub(crate) mod api_keys;
 pub(crate) mod applications;
 pub mod audit;
 pub(crate) mod branding;
-pub mod cluster;
+pub(crate) mod cluster;
 pub(crate) mod config_history;
 pub(crate) mod context;
 pub(crate) mod dashboard;

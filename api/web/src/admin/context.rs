@@ -98,6 +98,11 @@ impl AdminContext {
         self.has_right(right).then_some(()).ok_or_else(refused)
     }
 
+    /// Renders a point in time in the reader's zone.
+    pub(crate) fn time(&self, at: UnixMillis) -> Html {
+        local_time::localize(&self.zone, self.now, at).render_long(self.language)
+    }
+
     pub(crate) fn visible_sections(&self) -> Vec<Section> {
         let is_visible = |section: &Section| match section {
             Section::Dashboard => self.has_right("admin/show") || self.has_right("system/read"),

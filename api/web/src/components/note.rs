@@ -42,7 +42,15 @@ pub(crate) struct Note<'a> {
     pub(crate) buttons: Option<Html>,
 }
 
-impl Note<'_> {
+impl<'a> Note<'a> {
+    pub(crate) const fn new(tone: Tone, title: &'a str, text: &'a str) -> Self {
+        Self { tone, title, text, buttons: None }
+    }
+
+    pub(crate) fn with_buttons(self, buttons: Html) -> Self {
+        Self { buttons: Some(buttons), ..self }
+    }
+
     pub(crate) fn inline(&self) -> Html {
         self.render_with_class("")
     }

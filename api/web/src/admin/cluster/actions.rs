@@ -11,8 +11,8 @@ use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 use tessera_texts::{msg, say};
 
+use super::PAGE;
 use super::handler::render_page;
-use super::page::PAGE;
 use crate::admin::flash::Flash;
 use crate::components::form::form_problem;
 

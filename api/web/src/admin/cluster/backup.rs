@@ -2,6 +2,7 @@
 //! file on the client.
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
+use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
@@ -9,17 +10,47 @@ use tessera_core::secret::{SecretText, constant_time_eq};
 use tessera_core::time::UnixMillis;
 use tessera_node::backup::container::PASSPHRASE_CHARACTERS_MIN;
 use tessera_node::backup::{self, BackupSecret, StartBackupError};
-use tessera_texts::msg;
+use tessera_texts::{msg, say};
 
-use super::dialogs::{BackupForm, BackupProblem};
+use super::PAGE;
 use crate::admin::context::AdminContext;
+use crate::components::{Form, field};
 use crate::layout::Section;
 
 const OCTET_STREAM: HeaderValue = HeaderValue::from_static("application/octet-stream");
 
-pub(crate) fn passphrase_form(ctx: &AdminContext, problem: Option<BackupProblem>) -> Reply {
-    let form = BackupForm { min_length: PASSPHRASE_CHARACTERS_MIN, problem, csrf: &ctx.csrf };
-    ctx.page(ctx.language.say(msg::cluster_back_up_now), &form.render(ctx.language), None)
+pub(super) fn passphrase_form(ctx: &AdminContext, problem: Option<&str>) -> Reply {
+    let language = ctx.language;
+    let secret = |name: &str, first: bool| {
+        html! { input.input type="password" name=(name) id=(name) required autofocus[first] autocomplete="new-password"; }
+    };
+    let help = say!(language, cluster_at_least_min_characters, min = PASSPHRASE_CHARACTERS_MIN);
+    let form = html! {
+        (field("passphrase", language.say(msg::cluster_passphrase), &help, problem, &secret("passphrase", true)))
+        (field("again", language.say(msg::cluster_confirm_passphrase), "", None, &secret("again", false)))
+        div.buttons {
+            button.button.main { (language.say(msg::cluster_download_backup)) }
+            a.button href=(PAGE) { (language.say(msg::common_back)) }
+        }
+    };
+    let content = html! {
+        div.work.person {
+            header.head { h1 { (language.say(msg::cluster_back_up_now)) } }
+            p.measure {
+                (language.say(msg::cluster_backup_contains_all_tokens))
+            }
+            (Form { action: "/manage/cluster/backup", csrf: &ctx.csrf }.wrap("question narrow-form", &form))
+            details {
+                summary { (language.say(msg::cluster_scheduled_backups_and_restore)) }
+                pre.command tabindex="0" { code {
+                    "tessera backup create /var/backups/tessera --keep 14 --backup-key backup.key\n"
+                    "tessera backup verify FILE --passphrase-file - --cluster-key cluster.key\n"
+                    "tessera backup restore FILE --passphrase-file - --config node.toml"
+                } }
+            }
+        }
+    };
+    ctx.page(language.say(msg::cluster_back_up_now), &content, None)
 }
 
 /// `POST /manage/cluster/backup`.
@@ -27,25 +58,22 @@ pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("cluster/backup");
     let mut submitted = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
     let (passphrase, confirmation) = (submitted("passphrase"), submitted("again"));
-    let problem = if passphrase.expose().chars().count() < PASSPHRASE_CHARACTERS_MIN {
-        Some(BackupProblem::TooShort)
+    let language = call.page_request.language;
+    let stream = if passphrase.expose().chars().count() < PASSPHRASE_CHARACTERS_MIN {
+        Err(say!(language, cluster_enter_at_least_min, min = PASSPHRASE_CHARACTERS_MIN))
     } else if !constant_time_eq(passphrase.expose().as_bytes(), confirmation.expose().as_bytes()) {
-        Some(BackupProblem::Mismatch)
+        Err(say!(language, cluster_passphrases_do_not_match))
     } else {
-        None
-    };
-    let stream = match problem {
-        Some(problem) => Err(problem),
-        None => match call.shared.node.backup(call.caller.clone()).await {
+        match call.shared.node.backup(call.caller.clone()).await {
             Ok(stream) => Ok(stream),
-            Err(StartBackupError::Refused(_)) => Err(BackupProblem::Busy),
+            Err(StartBackupError::Refused(_)) => Err(say!(language, cluster_another_backup_in_progress)),
             Err(StartBackupError::Run(error)) => return Err(error.into()),
-        },
+        }
     };
     let stream = match stream {
         Ok(stream) => stream,
         Err(problem) => {
-            return Ok(passphrase_form(&AdminContext::open(&call, Section::Cluster).await?, Some(problem)));
+            return Ok(passphrase_form(&AdminContext::open(&call, Section::Cluster).await?, Some(&problem)));
         }
     };
     let secret = BackupSecret::Passphrase(passphrase);

@@ -3,24 +3,21 @@
 //! The page uses local state, so it works without a quorum. As in the `/cluster` API, each operation has its own
 //! route and permission. These routes accept only POST, so following a link never changes anything.
 
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::cluster;
 use tessera_api_ops::doctor::cache::DoctorCache;
-use tessera_core::record::IndexKey;
-use tessera_core::state::StateRead as _;
-use tessera_texts::msg;
+use tessera_core::decide::cluster::node_registry;
+use tessera_node::Members;
+use tessera_texts::{msg, say};
 
-use super::dialogs::RemoveNodeForm;
-use super::integrity::view::Load;
-use super::nodes::handler::ClusterView;
-use super::page::{ClusterPermissions, PAGE};
-use super::view::ClusterPage;
-use super::{backup, integrity};
+use super::{PAGE, backup, integrity, joining, load, nodes, offers, quorum, warnings};
 use crate::admin::context::AdminContext;
 use crate::admin::health_cache::HealthCache;
-use crate::components::Tone;
+use crate::components::form::cancel_button;
+use crate::components::{Form, Icon, Tone, button, hidden_input};
 use crate::layout::{Notice, Section};
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
@@ -38,67 +35,83 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     }
 }
 
+/// A script refreshes the elements that are marked with `data-again`.
 pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
-    let cluster_view = ClusterView::fetch(&call.shared.node).await;
-    // This comes first, so that the sidebar agrees with the page.
-    call.shared
-        .extension::<HealthCache>()
-        .store(&cluster_view.members, &call.shared.extension::<DoctorCache>());
+    let node = &call.shared.node;
+    // This takes a second if a member is unreachable. It comes first, so that the sidebar agrees with the page.
+    let members = node.members().await;
+    call.shared.extension::<HealthCache>().store(&members, &call.shared.extension::<DoctorCache>());
     let ctx = AdminContext::open(call, Section::Cluster).await?;
-    let has_quorum = cluster_view.members.failure_tolerance.is_some();
-    let is_allowed = |right: &str| has_quorum && ctx.has_right(right);
+    let (local, registry) = (node.store().status(), node_registry::nodes(&*node.store().view()));
     // The integrity panel is the slowest to compute, so automatic refreshes skip it.
-    let integrity_panel = match call.page_request.is_fragment {
-        true => None,
-        false => Some(integrity::handler::load_integrity_panel(call, &ctx, &cluster_view).await?),
+    let integrity = match call.page_request.is_fragment {
+        true => Html::default(),
+        false => integrity::panel(call, &ctx, &members).await?,
     };
-    let rights = ClusterPermissions {
-        members: is_allowed("cluster/members"),
-        can_back_up: is_allowed("cluster/backup"),
-        maintenance: is_allowed("cluster/maintenance"),
-        keys: is_allowed("cluster/keys"),
+    let (warnings, may_change) =
+        (warnings::all(&ctx, &members, &local), offers(&ctx, &members, "cluster/members"));
+    let joining = registry.nodes.iter().filter_map(|entry| joining::card(&ctx, &members, entry, may_change));
+    let content = html! {
+        div.work.cluster {
+            div.person #cluster data-again=(PAGE) {
+                (header(&ctx, &members))
+                (quorum::banner(ctx.language, &members, warnings.is_empty()))
+                @for warning in &warnings { (warning) }
+                (nodes::table(&ctx, &members, local.node_id))
+                @for card in joining { (card) }
+            }
+            div.person { div.halves { (integrity) (load::panel(call, ctx.language)) } }
+        }
     };
-    let content = ClusterPage {
-        quorum: &cluster_view.quorum_status(),
-        warnings: &cluster_view.warnings(rights),
-        nodes: &cluster_view.nodes(rights),
-        joining_nodes: &cluster_view.joining_nodes(call, &ctx, rights.members),
-        integrity_panel: integrity_panel.as_ref(),
-        load: &local_node_load(call),
-        permissions: rights,
-        csrf: &ctx.csrf,
-    };
-    let (title, content) = (Section::Cluster.name(ctx.language), content.render(ctx.language));
+    let title = Section::Cluster.name(ctx.language);
     Ok(match problem {
         Some(text) => ctx.page(title, &content, Some(Notice { tone: Tone::Error, text, undo: None })),
         None => ctx.page_with_flash(call, title, &content),
     })
 }
 
+fn header(ctx: &AdminContext, members: &Members) -> Html {
+    let language = ctx.language;
+    html! {
+        header.head {
+            h1 { (language.say(msg::common_cluster)) }
+            @if offers(ctx, members, "cluster/backup") {
+                (button("", "/manage/cluster?ask=backup", None, language.say(msg::cluster_back_up_now_dialog)))
+            }
+            @if offers(ctx, members, "cluster/members") {
+                (button("main", "/manage/cluster/add", Some(Icon::Plus), language.say(msg::cluster_add_node)))
+            }
+        }
+    }
+}
+
 async fn confirm_removal(call: &Call) -> Result<Reply, Failure> {
     let node = cluster::node_param(call)?;
     let ctx = AdminContext::open(call, Section::Cluster).await?;
-    let cluster_view = ClusterView::fetch(&call.shared.node).await;
+    let (members, language) = (call.shared.node.members().await, ctx.language);
     // The cluster may have changed since the link was rendered.
-    if !ctx.has_right("cluster/members") || cluster_view.members.check_may_remove(node).is_err() {
+    if !ctx.has_right("cluster/members") || members.check_may_remove(node).is_err() {
         return Ok(see_other(PAGE));
     }
-    let fallback_url = cluster_view.fallback_url(node);
-    let form = RemoveNodeForm { node, fallback_url: fallback_url.as_deref(), csrf: &ctx.csrf };
-    let title = ctx.language.say(msg::cluster_remove_node);
-    Ok(ctx.page(title, &form.render(ctx.language), None))
-}
-
-fn local_node_load(call: &Call) -> Load {
-    let (shared, load) = (&call.shared, call.shared.metrics.load());
-    let timeout = shared.settings.request_timeout;
-    let waiting = shared.node.store().view().index_len(&IndexKey::Outbox);
-    Load {
-        node: shared.node.config().node.id,
-        window: load.window,
-        per_minute: load.per_minute(shared.started.elapsed()),
-        p50: load.percentile(50, timeout),
-        p99: load.percentile(99, timeout),
-        queued_messages: u64::try_from(waiting).unwrap_or(u64::MAX),
-    }
+    let other = members.nodes.iter().find(|(other, _)| other.id != node && other.reachable);
+    let way_back = other.filter(|_| node == call.shared.node.config().node.id);
+    let form = html! {
+        (hidden_input("node", &node.to_string()))
+        div.buttons {
+            button.button.stop { (language.say(msg::cluster_remove_permanently)) }
+            (cancel_button(language, PAGE))
+        }
+    };
+    let content = html! {
+        div.work.person {
+            header.head { h1 { (say!(language, cluster_remove_node_node, node)) } }
+            p.measure { (language.say(msg::cluster_removed_node_cannot_rejoin)) }
+            @if let Some((other, _)) = way_back {
+                @let url = format!("{}{PAGE}", other.api_url);
+                p.measure { (language.say(msg::cluster_connected_node_after_removing)) a href=(url) { (url) } "." }
+            }
+            (Form { action: "/manage/cluster/remove", csrf: &ctx.csrf }.wrap("question", &form))
+        }
+    };
+    Ok(ctx.page(language.say(msg::cluster_remove_node), &content, None))
 }

@@ -1,71 +1,63 @@
 //! Describes the cluster's quorum and fault tolerance.
 
+use maud::Html;
 use tessera_api_ops::cluster::node_list;
+use tessera_node::Members;
 use tessera_texts::{Label, Language, msg, say};
 
-use crate::components::Tone;
+use super::unreachable_voters;
+use crate::components::{Note, Tone};
 
-#[derive(Clone, Debug, Default)]
-pub(crate) struct QuorumStatus {
-    pub(crate) voters: usize,
-    pub(crate) unreachable: Vec<u64>,
-    /// How many more failures the cluster tolerates; `None` without a quorum.
-    pub(crate) tolerated_failures: Option<usize>,
+pub(super) fn banner(language: Language, members: &Members, is_healthy: bool) -> Html {
+    let voters = members.nodes.iter().filter(|(node, _)| node.voter).count();
+    let (tone, title, text) =
+        summary(language, voters, &unreachable_voters(members, None), members.failure_tolerance, is_healthy);
+    Note::new(tone, &title, &text).banner()
 }
 
-impl QuorumStatus {
-    const fn quorum_size(&self) -> usize {
-        self.voters / 2 + 1
-    }
-
-    /// Returns the tone, headline and explanation of the cluster's status.
-    pub(super) fn summary(&self, language: Language, is_healthy: bool) -> (Tone, String, String) {
-        let (all, needed) = (self.voters, self.quorum_size());
-        let live = all.saturating_sub(self.unreachable.len());
-        let say = |text: Label| language.say(text).to_owned();
-        let reachability = say!(language, cluster_only_live_all_voters, live, all, needed);
-        match self.tolerated_failures {
-            None => (
-                Tone::Error,
-                say(msg::cluster_no_quorum_node_cannot),
-                format!("{reachability} {}", self.recovery_advice(language)),
-            ),
-            Some(0) if all < 2 => (
-                if is_healthy { Tone::Info } else { Tone::Warn },
-                say(msg::cluster_running_on_single_node),
-                say(msg::cluster_users_cannot_log_in),
-            ),
-            Some(0) if live > needed => (Tone::Warn, say(msg::cluster_degraded_no_other_node), String::new()),
-            Some(0) if self.unreachable.is_empty() => (
-                Tone::Warn,
-                say(msg::cluster_running_without_fault_tolerance),
-                say(msg::cluster_two_nodes_no_safer),
-            ),
-            Some(0) => (Tone::Warn, say(msg::cluster_degraded_one_more_failure), reachability),
-            Some(tolerated) if is_healthy => (
-                Tone::Success,
-                failure_tolerance_headline(language, tolerated, is_healthy),
-                say!(language, cluster_live_voters_in_sync, live, tolerated),
-            ),
-            Some(tolerated) => {
-                (Tone::Warn, failure_tolerance_headline(language, tolerated, is_healthy), String::new())
-            }
+/// Returns the tone, headline and explanation. `tolerated` is `None` without a quorum.
+fn summary(
+    language: Language,
+    all: usize,
+    unreachable: &[u64],
+    tolerated: Option<usize>,
+    is_healthy: bool,
+) -> (Tone, String, String) {
+    let (live, needed) = (all.saturating_sub(unreachable.len()), all / 2 + 1);
+    let say = |text: Label| language.say(text).to_owned();
+    let reachability = say!(language, cluster_only_live_all_voters, live, all, needed);
+    let headline =
+        |count: usize, prefix: Label| say!(language, cluster_prefix_tolerates_count_failures, count, prefix);
+    match tolerated {
+        None => {
+            let advice = say!(
+                language,
+                cluster_restart_unreachable_or_check,
+                unreachable = node_list(language, unreachable)
+            );
+            (Tone::Error, say(msg::cluster_no_quorum_node_cannot), format!("{reachability} {advice}"))
+        }
+        Some(0) if all < 2 => (
+            if is_healthy { Tone::Info } else { Tone::Warn },
+            say(msg::cluster_running_on_single_node),
+            say(msg::cluster_users_cannot_log_in),
+        ),
+        Some(0) if live > needed => (Tone::Warn, say(msg::cluster_degraded_no_other_node), String::new()),
+        Some(0) if unreachable.is_empty() => (
+            Tone::Warn,
+            say(msg::cluster_running_without_fault_tolerance),
+            say(msg::cluster_two_nodes_no_safer),
+        ),
+        Some(0) => (Tone::Warn, say(msg::cluster_degraded_one_more_failure), reachability),
+        Some(tolerated) if is_healthy => (
+            Tone::Success,
+            headline(tolerated, msg::cluster_healthy),
+            say!(language, cluster_live_voters_in_sync, live, tolerated),
+        ),
+        Some(tolerated) => {
+            (Tone::Warn, headline(tolerated, msg::cluster_running_with_warnings), String::new())
         }
     }
-
-    /// Returns advice for restoring the quorum.
-    fn recovery_advice(&self, language: Language) -> String {
-        let unreachable = node_list(language, &self.unreachable);
-        say!(language, cluster_restart_unreachable_or_check, unreachable)
-    }
-}
-
-fn failure_tolerance_headline(language: Language, tolerated: usize, is_healthy: bool) -> String {
-    let prefix = match is_healthy {
-        true => language.say(msg::cluster_healthy),
-        false => language.say(msg::cluster_running_with_warnings),
-    };
-    say!(language, cluster_prefix_tolerates_count_failures, count = tolerated, prefix)
 }
 
 #[cfg(test)]
@@ -73,12 +65,8 @@ mod tests {
     use super::*;
 
     fn summary_text(voter_count: usize, unreachable: &[u64], tolerance: Option<usize>) -> (Tone, String) {
-        let quorum = QuorumStatus {
-            voters: voter_count,
-            unreachable: unreachable.to_vec(),
-            tolerated_failures: tolerance,
-        };
-        let (tone, title, text) = quorum.summary(Language::En, unreachable.is_empty());
+        let (tone, title, text) =
+            summary(Language::En, voter_count, unreachable, tolerance, unreachable.is_empty());
         (tone, format!("{title} {text}"))
     }
 

@@ -9,8 +9,7 @@ use crate::components::{Note, Tone};
 pub(super) fn condition_warnings(language: Language, findings: &[Finding]) -> Html {
     let note = |finding: &Finding| {
         let fix = language.localize(&finding.fix).replace('`', "");
-        Note { tone: Tone::Warn, title: &language.localize(&finding.message), text: &fix, buttons: None }
-            .inline()
+        Note::new(Tone::Warn, &language.localize(&finding.message), &fix).inline()
     };
     html! { @for finding in findings { (note(finding)) } }
 }

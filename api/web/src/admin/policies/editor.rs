@@ -124,8 +124,7 @@ impl Editor<'_> {
             return Html::default();
         }
         let title = language.say(msg::policy_not_every_app_supports);
-        Note { tone: Tone::Warn, title, text: authenticator::parameter_warning(language), buttons: None }
-            .inline()
+        Note::new(Tone::Warn, title, authenticator::parameter_warning(language)).inline()
     }
 
     fn header(&self, language: Language) -> Html {

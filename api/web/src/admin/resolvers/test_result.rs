@@ -110,12 +110,11 @@ impl TestResult {
                 language.say(msg::resolver_server_or_account_changed),
                 "",
             ),
-            Self::Success { count: 0, .. } => Note {
-                tone: Tone::Warn,
-                title: language.say(msg::resolver_connected_but_no_users),
-                text: language.say(msg::resolver_check_base_dn_or),
-                buttons: None,
-            }
+            Self::Success { count: 0, .. } => Note::new(
+                Tone::Warn,
+                language.say(msg::resolver_connected_but_no_users),
+                language.say(msg::resolver_check_base_dn_or),
+            )
             .inline(),
             Self::Success { sample, count, note, is_unencrypted } => {
                 let found = user_count(language, *count);

@@ -206,7 +206,7 @@ impl ResolversPage<'_> {
             )
         };
         html! {
-            (Note { tone: Tone::Info, title, text, buttons: None }.banner())
+            (Note::new(Tone::Info, title, text).banner())
             @if self.may_change && !has_resolvers { (type_picker(language, self.kinds)) }
         }
     }

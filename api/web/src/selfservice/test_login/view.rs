@@ -46,7 +46,7 @@ impl TestLoginPage<'_> {
         ];
         let body = html! {
             form.card.form-card method="post" action=(self.address) data-wait=[self.poll_url] {
-                @if let Some((tone, title)) = verdict { div role="status" { (Note { tone, title, text: "", buttons: None }.inline()) } }
+                @if let Some((tone, title)) = verdict { div role="status" { (Note::new(tone, title, "").inline()) } }
                 @if let Some((transaction, message)) = self.challenge {
                     (hidden_input("user", self.user)) (hidden_input("transactionid", transaction)) (hidden_input("ticket", self.ticket))
                     @if let Some(image) = self.image { img.qr.large src=(image) alt=(viewer.say(msg::common_qr_code)); }

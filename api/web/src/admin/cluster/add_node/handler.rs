@@ -1,14 +1,15 @@
 //! Issues the join token for a new node and tracks its progress.
 
+use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::cluster::node_registry::InviteNode;
+use tessera_core::decide::cluster::node_registry::{self, InviteNode};
 use tessera_core::record::NodeEntry;
-use tessera_texts::msg;
+use tessera_texts::{msg, say};
 
-use super::view::{HostForm, JoinStatus, NewNode, Progress};
-use crate::admin::cluster::nodes::handler::ClusterView;
+use super::view::{self, NewNode};
+use crate::admin::cluster::joining;
 use crate::admin::context::AdminContext;
 use crate::components::form::problem_text;
 use crate::layout::Section;
@@ -19,13 +20,17 @@ const MAX_HOST_LEN: usize = 253;
 /// `GET /manage/cluster/add`: asks for the hostname, or shows the join progress of `node`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Cluster).await?;
-    if let Some(node) = call.params.number("node")? {
-        let cluster_view = ClusterView::fetch(&call.shared.node).await;
-        let progress = Progress { node, stage: join_status(&call, &ctx, &cluster_view, node) };
-        let title = ctx.language.say(msg::cluster_new_node);
-        return Ok(ctx.page(title, &progress.render(ctx.language, &ctx.csrf), None));
-    }
-    host_form(&call, &ctx, None)
+    let Some(node) = call.params.number("node")? else { return host_form(&call, &ctx, None) };
+    let (members, language) = (call.shared.node.members().await, ctx.language);
+    let registry = node_registry::nodes(&*call.shared.node.store().view());
+    let entry = registry.nodes.get_key_value(&node);
+    let progress = match (entry.and_then(|entry| joining::card(&ctx, &members, entry, true)), entry) {
+        (Some(card), _) => view::pending(node, &card),
+        (None, Some((_, NodeEntry::Member(_)))) => view::joined(language, node, members.failure_tolerance),
+        (None, _) => view::aborted(language, node),
+    };
+    let content = html! { div.work.person { header.head { h1 { (say!(language, cluster_node_node, node)) } } (progress) } };
+    Ok(ctx.page(language.say(msg::cluster_new_node), &content, None))
 }
 
 /// `POST /manage/cluster/token`: creates a join token and shows it once, with the setup commands.
@@ -36,13 +41,8 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
         let problem = ctx.language.say(msg::cluster_enter_valid_hostname_or);
         return host_form(&call, &ctx, Some(problem));
     }
-    let invitation = match call
-        .run_as_action(
-            "cluster/token",
-            InviteNode { replaces: call.params.number("replaces")?, lifetime_seconds: None },
-        )
-        .await
-    {
+    let request = InviteNode { replaces: call.params.number("replaces")?, lifetime_seconds: None };
+    let invitation = match call.run_as_action("cluster/token", request).await {
         Ok(invitation) => invitation,
         Err(Failure::Refused { refusal, .. }) => {
             return host_form(&call, &ctx, Some(&problem_text(call.page_request.language, &refusal)));
@@ -58,7 +58,6 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     let new = NewNode {
         node: invitation.node,
         token: invitation.token.expose(),
-        expires_at: ctx.timestamp(&call, invitation.expires_at),
         host: &host,
         cluster: &config.cluster.id,
         peers: &peers.collect::<Vec<_>>(),
@@ -66,28 +65,17 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
         is_https: config.http.tls.is_some(),
         has_secure_cookies: config.session.cookie_secure,
     };
-    let title = ctx.language.say(msg::cluster_add_node);
-    Ok(ctx.page(title, &new.render(ctx.language, &ctx.csrf), None))
+    let card = joining::waiting(&ctx, invitation.node, Some(invitation.expires_at), true);
+    Ok(ctx.page(ctx.language.say(msg::cluster_add_node), &new.render(ctx.language, &card), None))
 }
 
 fn host_form(call: &Call, ctx: &AdminContext, problem: Option<&str>) -> Result<Reply, Failure> {
-    let form = HostForm {
-        host: call.params.text("host").unwrap_or_default(),
-        replaces: call.params.number("replaces")?,
+    Ok(view::host_form(
+        ctx,
+        call.params.text("host").unwrap_or_default(),
+        call.params.number("replaces")?,
         problem,
-        csrf: &ctx.csrf,
-    };
-    Ok(ctx.page(&form.title(ctx.language), &form.render(ctx.language), None))
-}
-
-fn join_status(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node: u64) -> JoinStatus {
-    let joining =
-        cluster_view.joining_nodes(call, ctx, true).into_iter().find(|joining| joining.node == node);
-    match (joining, cluster_view.record.nodes.get(&node)) {
-        (Some(joining), _) => JoinStatus::Joining(joining),
-        (None, Some(NodeEntry::Member(_))) => JoinStatus::Joined(cluster_view.members.failure_tolerance),
-        (None, _) => JoinStatus::Aborted,
-    }
+    ))
 }
 
 /// Returns true if `text` is a hostname or IP address with an optional port. Such a value is safe to use in a shell
@@ -104,8 +92,6 @@ mod tests {
     use tessera_node::NodeConfig;
 
     use super::*;
-    use crate::components::Timestamp;
-    use crate::components::timestamp::RelativeDay;
 
     #[test]
     fn rejects_shell_syntax_in_hostnames() {
@@ -128,11 +114,9 @@ mod tests {
     #[test]
     fn generated_node_config_parses() {
         let peers = ["otp1.example.com:7580".to_owned(), "otp2.example.com:7580".to_owned()];
-        let until = Timestamp { exact: String::new(), day: RelativeDay::Today, hour: 1, minute: 2 };
         let new = NewNode {
             node: 4,
             token: "4-abc",
-            expires_at: until,
             host: "otp4.example.com",
             cluster: "7c9e6679-7425-40de-944b-e07fc1f90ae7",
             peers: &peers,

@@ -1,61 +1,56 @@
 //! Renders the hostname form, setup commands and join progress for a new node.
 
 use maud::{Html, html};
+use tessera_api_http::reply::Reply;
 use tessera_texts::{Language, msg, say};
 
-use crate::admin::cluster::nodes::view::{JoiningNode, Stage};
-use crate::admin::cluster::page::PAGE;
+use crate::admin::cluster::PAGE;
+use crate::admin::context::AdminContext;
 use crate::components::form::cancel_button;
-use crate::components::{Form, Note, Timestamp, Tone, button, field, hidden_input};
+use crate::components::{Form, Note, Tone, button, field, hidden_input};
 
-#[derive(Clone, Debug, Default)]
-pub(crate) struct HostForm<'a> {
-    pub(crate) host: &'a str,
-    pub(crate) replaces: Option<u64>,
-    pub(crate) problem: Option<&'a str>,
-    pub(crate) csrf: &'a str,
-}
-
-impl HostForm<'_> {
-    pub(crate) fn title(&self, language: Language) -> String {
-        match self.replaces {
-            Some(old) => say!(language, cluster_replace_node_old, old),
-            None => language.say(msg::cluster_add_node).to_owned(),
+pub(super) fn host_form(
+    ctx: &AdminContext,
+    host: &str,
+    replaces: Option<u64>,
+    problem: Option<&str>,
+) -> Reply {
+    let language = ctx.language;
+    let title = match replaces {
+        Some(old) => say!(language, cluster_replace_node_old, old),
+        None => say!(language, cluster_add_node),
+    };
+    let label = language.say(msg::cluster_hostname_or_ip_address);
+    let help = language.say(msg::cluster_address_other_nodes_use);
+    let input = html! {
+        input.input name="host" id="host" value=(host) required autofocus autocomplete="off" autocapitalize="none" spellcheck="false"
+            aria-describedby="host-help";
+    };
+    let form = html! {
+        @if let Some(old) = replaces { (hidden_input("replaces", &old.to_string())) }
+        (field("host", label, help, problem, &input))
+        div.buttons {
+            button.button.main { (language.say(msg::cluster_show_commands)) }
+            (cancel_button(language, PAGE))
         }
-    }
-
-    pub(crate) fn render(&self, language: Language) -> Html {
-        let label = language.say(msg::cluster_hostname_or_ip_address);
-        let help = language.say(msg::cluster_address_other_nodes_use);
-        let input = html! {
-            input.input name="host" id="host" value=(self.host) required autofocus autocomplete="off" autocapitalize="none" spellcheck="false"
-                aria-describedby="host-help";
-        };
-        let form = html! {
-            @if let Some(old) = self.replaces { (hidden_input("replaces", &old.to_string())) }
-            (field("host", label, help, self.problem, &input))
-            div.buttons {
-                button.button.main { (language.say(msg::cluster_show_commands)) }
-                (cancel_button(language, PAGE))
+    };
+    let content = html! {
+        div.work.person {
+            header.head { h1 { (title) } }
+            p.soft.measure {
+                @if let Some(old) = replaces {
+                    (say!(language, cluster_node_old_removed_permanently, old))
+                }
+                (language.say(msg::cluster_next_page_shows_commands))
             }
-        };
-        html! {
-            div.work.person {
-                header.head { h1 { (self.title(language)) } }
-                p.soft.measure {
-                    @if let Some(old) = self.replaces {
-                        (say!(language, cluster_node_old_removed_permanently, old))
-                    }
-                    (language.say(msg::cluster_next_page_shows_commands))
-                }
-                (Form { action: "/manage/cluster/token", csrf: self.csrf }.wrap("question narrow-form", &form))
-                p.soft.measure {
-                    (language.say(msg::cluster_if_created_cluster_with))
-                    code { "tessera setup token" @if let Some(old) = self.replaces { " --replace " (old) } }
-                }
+            (Form { action: "/manage/cluster/token", csrf: &ctx.csrf }.wrap("question narrow-form", &form))
+            p.soft.measure {
+                (language.say(msg::cluster_if_created_cluster_with))
+                code { "tessera setup token" @if let Some(old) = replaces { " --replace " (old) } }
             }
         }
-    }
+    };
+    ctx.page(&title, &content, None)
 }
 
 /// Inputs for the setup commands. All strings must be safe to embed unescaped in shell commands and TOML.
@@ -64,7 +59,6 @@ pub(crate) struct NewNode<'a> {
     pub(crate) node: u64,
     /// The join token, shown only once.
     pub(crate) token: &'a str,
-    pub(crate) expires_at: Timestamp,
     pub(crate) host: &'a str,
     pub(crate) cluster: &'a str,
     /// Cluster addresses of the current members.
@@ -129,9 +123,7 @@ impl NewNode<'_> {
         format!("scp ca.pem cluster.key node.pem node-key.pem{certificate} root@{host}:/etc/tessera/")
     }
 
-    pub(crate) fn render(&self, language: Language, csrf: &str) -> Html {
-        let joining =
-            JoiningNode { node: self.node, stage: Stage::Invited(self.expires_at.clone()), may_change: true };
+    pub(crate) fn render(&self, language: Language, card: &Html) -> Html {
         let files = match self.is_https {
             true => language.say(msg::cluster_use_same_cluster_key),
             false => language.say(msg::cluster_use_same_cluster_key_and),
@@ -148,7 +140,7 @@ impl NewNode<'_> {
         html! {
             div.work.person {
                 header.head { h1 { (say!(language, cluster_add_node_node, node = self.node)) } }
-                (Progress { node: self.node, stage: JoinStatus::Joining(joining) }.fragment(language, csrf))
+                (pending(self.node, card))
                 ol.steps {
                     (step(
                         language.say(msg::cluster_on_host_with_ca),
@@ -172,60 +164,29 @@ impl NewNode<'_> {
     }
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct Progress {
-    pub(crate) node: u64,
-    pub(crate) stage: JoinStatus,
+/// Wraps the card of a joining node, which the page's script then polls.
+pub(super) fn pending(node: u64, card: &Html) -> Html {
+    html! { div #progress data-again={ "/manage/cluster/add?node=" (node) } { (card) } }
 }
 
-#[derive(Clone, Debug)]
-pub(crate) enum JoinStatus {
-    Joining(JoiningNode),
-    /// The node is a voter. Holds the number of failures the cluster now tolerates, if it has a quorum.
-    Joined(Option<usize>),
-    /// The join was cancelled, the node was removed, or the join token expired.
-    Aborted,
+/// `tolerated` is the number of failures that the cluster now tolerates, if it has a quorum.
+pub(super) fn joined(language: Language, node: u64, tolerated: Option<usize>) -> Html {
+    let text = match tolerated {
+        None => say!(language, cluster_cluster_no_quorum_at),
+        Some(0) => say!(language, cluster_cluster_needs_three_nodes),
+        Some(1) => say!(language, cluster_cluster_now_tolerates_1),
+        Some(tolerated) => say!(language, cluster_cluster_now_tolerates_tolerated, tolerated),
+    };
+    ended(language, Note::new(Tone::Success, &say!(language, cluster_node_node_joined_as, node), &text))
 }
 
-impl Progress {
-    pub(crate) fn render(&self, language: Language, csrf: &str) -> Html {
-        html! {
-            div.work.person {
-                header.head { h1 { (say!(language, cluster_node_node, node = self.node)) } }
-                (self.fragment(language, csrf))
-            }
-        }
-    }
+/// The join was cancelled, the node was removed, or the join token expired.
+pub(super) fn aborted(language: Language, node: u64) -> Html {
+    let title = say!(language, cluster_node_node_did_not, node);
+    ended(language, Note::new(Tone::Info, &title, language.say(msg::cluster_join_cancelled_node_removed)))
+}
 
-    /// Renders the HTML fragment that the page's script polls until the join attempt ends.
-    fn fragment(&self, language: Language, csrf: &str) -> Html {
-        let node = self.node;
-        let back = || html! { (button("main", PAGE, None, language.say(msg::cluster_back_cluster))) };
-        let address = format!("/manage/cluster/add?node={node}");
-        let is_pending = matches!(self.stage, JoinStatus::Joining(_));
-        html! {
-            div #progress data-again=[is_pending.then_some(&address)] {
-                @match &self.stage {
-                    JoinStatus::Joining(joining) => (joining.card(language, csrf)),
-                    JoinStatus::Joined(tolerated) => (Note {
-                        tone: Tone::Success,
-                        title: &say!(language, cluster_node_node_joined_as, node),
-                        text: &match tolerated {
-                            None => language.say(msg::cluster_cluster_no_quorum_at).to_owned(),
-                            Some(0) => language.say(msg::cluster_cluster_needs_three_nodes).to_owned(),
-                            Some(1) => language.say(msg::cluster_cluster_now_tolerates_1).to_owned(),
-                            Some(tolerated) => say!(language, cluster_cluster_now_tolerates_tolerated, tolerated),
-                        },
-                        buttons: Some(back()),
-                    }.banner()),
-                    JoinStatus::Aborted => (Note {
-                        tone: Tone::Info,
-                        title: &say!(language, cluster_node_node_did_not, node),
-                        text: language.say(msg::cluster_join_cancelled_node_removed),
-                        buttons: Some(back()),
-                    }.banner()),
-                }
-            }
-        }
-    }
+fn ended(language: Language, note: Note<'_>) -> Html {
+    let back = button("main", PAGE, None, language.say(msg::cluster_back_cluster));
+    html! { div #progress { (note.with_buttons(back).banner()) } }
 }

@@ -6,7 +6,7 @@ use tessera_core::secret::KeyId;
 use tessera_node::KeyStatus;
 use tessera_texts::{Language, msg, say};
 
-use crate::admin::cluster::page::PAGE;
+use crate::admin::cluster::PAGE;
 use crate::components::form::alert;
 use crate::components::{Form, Note, Tone, hidden_input};
 
@@ -57,77 +57,43 @@ impl ClusterKeysPage<'_> {
     }
 
     fn step(&self, language: Language) -> Html {
-        let (tone, title, text) = self.step_instructions(language);
-        let command = match &self.next {
-            RotationStep::Add => Some("tessera key add cluster.key".to_owned()),
-            RotationStep::Remove(key) => Some(format!("tessera key remove cluster.key {key}")),
-            RotationStep::Copy { .. } | RotationStep::Switch(_) | RotationStep::Wait(_) => None,
-        };
-        let buttons = match &self.next {
-            RotationStep::Switch(key) => {
-                Some(Form { action: "/manage/cluster/keys/rotate", csrf: self.csrf }.wrap(
-                    "",
-                    &html! {
-                        (hidden_input("key", &key.to_string()))
-                        button.button.main { (say!(language, cluster_activate_key_key, key)) }
-                    },
-                ))
-            }
-            RotationStep::Add
-            | RotationStep::Copy { .. }
-            | RotationStep::Wait(_)
-            | RotationStep::Remove(_) => {
-                command.map(|command| html! { pre.command tabindex="0" { code { (command) } } })
-            }
-        };
-        Note { tone, title: &title, text: &text, buttons }.banner()
-    }
-
-    fn step_instructions(&self, language: Language) -> (Tone, String, String) {
         let current = self.status.current.map_or(0, |key| key.0);
+        let with_command = |text: &str, command: &str| {
+            let title = say!(language, cluster_key_current_active, current);
+            let command = html! { pre.command tabindex="0" { code { (command) } } };
+            Note::new(Tone::Success, &title, text).with_buttons(command).banner()
+        };
         match &self.next {
-            RotationStep::Add => (
-                Tone::Success,
-                say!(language, cluster_key_current_active, current),
-                language.say(msg::cluster_rotate_add_key_key).to_owned(),
-            ),
-            RotationStep::Copy { key, nodes_missing_key: missing, unreachable } => {
-                let missing_note = match missing.is_empty() {
-                    true => String::new(),
-                    false => say!(
-                        language,
-                        cluster_copy_cluster_key_missing,
-                        missing = node_list(language, missing)
-                    ),
-                };
-                let unreachable_note = match unreachable.is_empty() {
-                    true => String::new(),
-                    false => say!(
-                        language,
-                        cluster_start_unreachable,
-                        unreachable = node_list(language, unreachable)
-                    ),
-                };
-                (
-                    Tone::Warn,
-                    say!(language, cluster_not_every_node_key, key),
-                    format!("{missing_note}{unreachable_note}"),
-                )
+            RotationStep::Add => {
+                with_command(language.say(msg::cluster_rotate_add_key_key), "tessera key add cluster.key")
             }
-            RotationStep::Switch(key) => (
-                Tone::Info,
-                say!(language, cluster_every_node_key_key, key),
-                say!(language, cluster_after_switch_key_current, current),
-            ),
-            RotationStep::Wait(left) => (
-                Tone::Info,
-                say!(language, cluster_count_secrets_left_re, count = *left),
-                language.say(msg::cluster_runs_in_background_can).to_owned(),
-            ),
-            RotationStep::Remove(old_key) => (
-                Tone::Success,
-                say!(language, cluster_key_current_active, current),
-                say!(language, cluster_key_old_key_no, old_key),
+            RotationStep::Copy { key, nodes_missing_key, unreachable } => {
+                let mut text = String::new();
+                if !nodes_missing_key.is_empty() {
+                    let missing = node_list(language, nodes_missing_key);
+                    text += &say!(language, cluster_copy_cluster_key_missing, missing);
+                }
+                if !unreachable.is_empty() {
+                    let unreachable = node_list(language, unreachable);
+                    text += &say!(language, cluster_start_unreachable, unreachable);
+                }
+                Note::new(Tone::Warn, &say!(language, cluster_not_every_node_key, key), &text).banner()
+            }
+            RotationStep::Switch(key) => {
+                let fields = html! { (hidden_input("key", &key.to_string())) button.button.main { (say!(language, cluster_activate_key_key, key)) } };
+                let form = Form { action: "/manage/cluster/keys/rotate", csrf: self.csrf }.wrap("", &fields);
+                let text = say!(language, cluster_after_switch_key_current, current);
+                Note::new(Tone::Info, &say!(language, cluster_every_node_key_key, key), &text)
+                    .with_buttons(form)
+                    .banner()
+            }
+            RotationStep::Wait(left) => {
+                let title = say!(language, cluster_count_secrets_left_re, count = *left);
+                Note::new(Tone::Info, &title, language.say(msg::cluster_runs_in_background_can)).banner()
+            }
+            RotationStep::Remove(old_key) => with_command(
+                &say!(language, cluster_key_old_key_no, old_key),
+                &format!("tessera key remove cluster.key {old_key}"),
             ),
         }
     }
