@@ -1,7 +1,6 @@
 //! Parses and tests the settings of applications.
 
 mod logins;
-mod warnings;
 
 pub use logins::{OtherCallers, other_callers, recent_logins};
 use tessera_api_http::call::Call;
@@ -16,7 +15,6 @@ use tessera_core::policy::condition::user_list::{escape_group, split_groups};
 use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, GroupV1, SigningAlgorithm};
 use tessera_core::user::{ApplicationName, RadiusClientName};
 use tessera_proto as proto;
-pub use warnings::warning_text;
 
 use crate::radius_clients::test_result;
 

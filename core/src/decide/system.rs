@@ -3,7 +3,6 @@
 pub mod applications;
 pub mod blocked_sources;
 pub mod doctor;
-pub mod issuer;
 pub mod maintenance;
 pub mod monitoring;
 pub mod policy;

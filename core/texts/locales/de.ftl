@@ -442,6 +442,7 @@ api_key_api_key_name_not = API-Schlüssel „{ $name }“ nicht gefunden
 ## App
 
 app_no_one_can_log = Niemand kann sich anmelden, weil die Anwendung weder Schlüssel noch RADIUS-Client hat.
+app_problem_and_fix = { $problem } { $fix }
 app_two_keys_valid_revoke = Zwei Schlüssel sind gültig. Widerrufen Sie den älteren, sobald alle Hosts den neuen verwenden.
 app_until_end_end_utc = Bis einschließlich { $end } (UTC) melden sich Benutzer, die noch nie einen zweiten Faktor hatten, ohne ihn an.
 app_method_name_only_password = Die Methode { $name } ist nur ein Passwort; ihre Benutzer melden sich also mit einem Faktor an.

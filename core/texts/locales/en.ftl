@@ -450,6 +450,7 @@ api_key_api_key_name_not = API key '{ $name }' not found
 ## App
 
 app_no_one_can_log = No one can log in, because the application has no key or RADIUS client.
+app_problem_and_fix = { $problem } { $fix }
 app_two_keys_valid_revoke = Two keys are valid. Revoke the older one once every host has the new key.
 app_until_end_end_utc = Until the end of { $end } (UTC), users who never had a second factor log in without one.
 app_method_name_only_password = The method { $name } is only a password, so its users log in with one factor.

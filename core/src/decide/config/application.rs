@@ -13,13 +13,11 @@ use crate::configuration::application::Application;
 use crate::configuration::radius_client::format_network;
 use crate::context::Context;
 use crate::decide::system::applications::{
-    ApplicationWarning, OidcChange, SetApplication, format_last_day, key_id, parse_last_day, parse_methods,
-    status,
+    ApplicationWarning, OidcChange, SetApplication, WarningKind, format_last_day, key_id, parse_last_day,
+    parse_methods, status,
 };
-use crate::decide::system::issuer::IssuerProblem;
 use crate::decision::{Refusal, Stop, required};
 use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key, OidcOptionsV1, SigningAlgorithm};
-use crate::resolver::resolver_name::name_of;
 
 const KEYS: &str = "keys";
 const FIELDS: [&str; 22] = [
@@ -162,32 +160,12 @@ pub(super) fn warnings(
 }
 
 fn warning_text(id: &ItemId, kind: ApplicationKind, warning: &ApplicationWarning) -> Option<String> {
-    use ApplicationWarning as Warning;
-    Some(match warning {
-        Warning::NoConnection if kind == ApplicationKind::Radius => format!("{id} has no RADIUS client"),
-        Warning::NoConnection => {
+    Some(match warning.kind {
+        WarningKind::NoConnection if kind == ApplicationKind::Radius => format!("{id} has no RADIUS client"),
+        WarningKind::NoConnection => {
             format!("{id} has no key; add one separately, because files and rollbacks never set keys")
         }
-        Warning::Issuer(IssuerProblem::Missing) => {
-            format!("{id} needs a public URL with https in selfservice.url")
-        }
-        Warning::Issuer(IssuerProblem::Changed { new, .. }) => format!("{id}: the issuer is now {new}"),
-        Warning::Issuer(IssuerProblem::PasskeyDomain(domain)) => {
-            format!("{id}: passkeys for {domain} do not work at the public URL")
-        }
-        Warning::Issuer(IssuerProblem::ReusableUserIds(spec)) => {
-            format!("{id} rejects the users of resolver {}, whose IDs are names", name_of(spec))
-        }
-        Warning::EmptyGroup(group) => format!("{id}: group {} has no members", group.name),
-        Warning::MissingGroup(group) => format!("{id}: group {} not found by its ID", group.name),
-        Warning::UncheckedGroup(group) => format!("{id}: group {} could not be checked", group.name),
-        Warning::RenamedGroup { group, name, .. } => {
-            format!("{id}: {} still means the group that is now called {name}", group.name)
-        }
-        Warning::NoProvider(method) => format!("{id}: method {} has no message provider", method.name()),
-        Warning::NoPasswordCheck(spec) | Warning::OnlyPasskeys(spec) => {
-            format!("{id}: resolver {} cannot check passwords", name_of(spec))
-        }
-        Warning::RotationUnfinished | Warning::GracePeriod(_) | Warning::NoSecondFactor(_) => return None,
+        WarningKind::Problem | WarningKind::RenamedGroup { .. } => format!("{id}: {}", warning.message),
+        WarningKind::Reminder => return None,
     })
 }

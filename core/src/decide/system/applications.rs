@@ -18,7 +18,7 @@ pub use crate::decide::rollout::application_users::Enrollment;
 pub use keys::{AddApplicationKey, AddedKey, RevokeApplicationKey, key_id};
 pub use oidc::OidcChange;
 pub use rules::{GroupChoice, ReplyChoice, format_last_day, parse_last_day, parse_methods};
-pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, with_current_names};
+pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, WarningKind, with_current_names};
 pub use test_login::TestApplication;
 
 use self::connection::take_radius_clients;

@@ -4,7 +4,7 @@
 //! on a blocking thread. [`check_cluster`] evaluates the member status that the node has collected.
 //!
 //! A check lives in the file of its subject, with its code, severity, message and fix. To add one, return another
-//! [`Finding`] there, and give the manual an example in `doctor/reference.rs`.
+//! [`Finding`] there, put its texts in `core/texts/locales`, and give the manual an example in `doctor/reference.rs`.
 
 mod administrators;
 mod applications;
@@ -14,6 +14,7 @@ mod cluster;
 mod conditions;
 mod faults;
 pub(crate) mod finding;
+pub(super) mod issuer;
 mod leavers;
 pub mod members;
 mod namesakes;

@@ -1,7 +1,6 @@
 //! Describes applications in words.
 
 use maud::{Html, ToHtml, html};
-use tessera_api_ops::applications::warning_text;
 use tessera_core::decide::system::applications::{
     ApplicationStatus, ApplicationWarning, Enrollment, with_current_names,
 };
@@ -120,5 +119,5 @@ pub(super) fn warning(text: &str) -> Html {
 }
 
 pub(super) fn warnings(language: Language, all: &[ApplicationWarning]) -> Html {
-    html! { @for one in all { (warning(&warning_text(one, language))) } }
+    html! { @for one in all { (warning(&language.localize(&one.message))) } }
 }

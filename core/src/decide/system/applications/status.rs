@@ -2,6 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use tessera_texts::{Text, text};
+
+use super::rules::format_last_day;
 use super::select;
 use crate::configuration::application::{Application, is_second_factor};
 use crate::configuration::fields::resolver::CHECK_PASSWORDS;
@@ -9,44 +12,42 @@ use crate::context::{Context, Request};
 use crate::decide::directory::groups::{self, GroupList};
 use crate::decide::rights::granted_realms;
 use crate::decide::rollout::application_users::{Enrollment, count_enrolled};
-use crate::decide::system::issuer::{self, IssuerProblem};
+use crate::decide::system::doctor::issuer;
 use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::USERLIST;
 use crate::record::{
     ApplicationV1, Channel, FirstFactor, GroupV1, Parameter, ResolverKind, ResolverV1, TokenType,
 };
+use crate::resolver::resolver_name::name_of;
 use crate::resolver::roster::Freshness;
 use crate::settings::parse_bool;
-use crate::time::UnixMillis;
 use crate::user::{ApplicationName, ResolverSpec};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ApplicationWarning {
+pub struct ApplicationWarning {
+    pub kind: WarningKind,
+    pub message: Text,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum WarningKind {
     NoConnection,
-    Issuer(IssuerProblem),
-    /// The older of two keys is still valid.
-    RotationUnfinished,
-    GracePeriod(UnixMillis),
-    /// A chosen method is only another password.
-    NoSecondFactor(TokenType),
-    /// A chosen method needs a message provider, and there is none.
-    NoProvider(TokenType),
-    /// The first factor is the password, which one of the realm's resolvers cannot check.
-    NoPasswordCheck(ResolverSpec),
-    /// The same for OpenID Connect, where a passkey can replace the password.
-    OnlyPasskeys(ResolverSpec),
-    EmptyGroup(GroupV1),
-    MissingGroup(GroupV1),
-    /// The directory is unavailable, or listed only some users or groups.
-    UncheckedGroup(GroupV1),
+    /// Some users cannot log in as intended, or that could not be checked.
+    Problem,
+    /// The application works, with a risk that an administrator has chosen.
+    Reminder,
     /// The stored name still selects `group`, although the directory now calls it `name`.
     RenamedGroup {
         group: GroupV1,
         name: Box<str>,
-        /// Another group that has taken the stored name.
-        namesake: Option<GroupV1>,
     },
+}
+
+impl WarningKind {
+    const fn saying(self, message: Text) -> ApplicationWarning {
+        ApplicationWarning { kind: self, message }
+    }
 }
 
 /// Returns a copy for display, in which renamed groups have their new names.
@@ -54,7 +55,7 @@ pub enum ApplicationWarning {
 pub fn with_current_names(record: &ApplicationV1, warnings: &[ApplicationWarning]) -> ApplicationV1 {
     let mut record = record.clone();
     for warning in warnings {
-        let ApplicationWarning::RenamedGroup { group, name, .. } = warning else { continue };
+        let WarningKind::RenamedGroup { group, name } = &warning.kind else { continue };
         let of_replies = record.replies.iter_mut().filter_map(|reply| reply.group.as_mut());
         let claimed = record
             .connection
@@ -107,7 +108,6 @@ pub(crate) fn warnings(
     cx: &mut Context<'_>,
     application: &Application,
 ) -> Result<Vec<ApplicationWarning>, Stop> {
-    use ApplicationWarning as Warning;
     let record = &application.record;
     let mut found = Vec::new();
     let configuration = cx.view.configuration();
@@ -116,29 +116,42 @@ pub(crate) fn warnings(
     if !record.enabled {
         return group_warnings(cx, record, specs);
     }
-    found.extend((!record.is_reachable()).then_some(Warning::NoConnection));
-    found.extend(issuer::check(cx, application)?.into_iter().map(Warning::Issuer));
-    found.extend((record.connection.keys.len() > 1).then_some(Warning::RotationUnfinished));
-    found.extend(record.grace_until.filter(|end| cx.facts.now < *end).map(Warning::GracePeriod));
+    if !record.is_reachable() {
+        found.push(WarningKind::NoConnection.saying(text!(app_no_one_can_log)));
+    }
+    for finding in issuer::check(cx, application)? {
+        let message = text!(app_problem_and_fix, problem = finding.message, fix = finding.fix);
+        found.push(WarningKind::Problem.saying(message));
+    }
+    if record.connection.keys.len() > 1 {
+        found.push(WarningKind::Reminder.saying(text!(app_two_keys_valid_revoke)));
+    }
+    if let Some(end) = record.grace_until.filter(|end| cx.facts.now < *end) {
+        found.push(WarningKind::Reminder.saying(text!(app_until_end_end_utc, end = format_last_day(end))));
+    }
     let chosen = record.methods.as_deref().unwrap_or_default();
-    found.extend(
-        chosen.iter().copied().filter(|method| !is_second_factor(*method)).map(Warning::NoSecondFactor),
-    );
+    for method in chosen.iter().filter(|method| !is_second_factor(**method)) {
+        found.push(WarningKind::Reminder.saying(text!(app_method_name_only_password, name = method.name())));
+    }
     for (method, channel) in [
         (TokenType::Sms, Channel::Sms),
         (TokenType::Email, Channel::Email),
         (TokenType::Voice, Channel::Voice),
     ] {
         if chosen.contains(&method) && configuration.providers_of(channel).names.is_empty() {
-            found.push(Warning::NoProvider(method));
+            found.push(WarningKind::Problem.saying(text!(app_method_name_cannot_send, name = method.name())));
         }
     }
     if record.first_factor == FirstFactor::Password {
         let sources = specs.iter().filter_map(|spec| configuration.sources.get(spec));
-        let unable = sources.filter(|source| !checks_passwords(&source.definition));
-        let warning =
-            if application.oidc().is_some() { Warning::OnlyPasskeys } else { Warning::NoPasswordCheck };
-        found.extend(unable.map(|source| warning(source.spec.clone())));
+        for source in sources.filter(|source| !checks_passwords(&source.definition)) {
+            let resolver = name_of(&source.spec);
+            found.push(WarningKind::Problem.saying(match application.oidc() {
+                // A passkey can replace the password.
+                Some(_) => text!(app_resolver_resolver_cannot_check_passwords, resolver),
+                None => text!(app_resolver_resolver_cannot_check, resolver),
+            }));
+        }
     }
     found.extend(group_warnings(cx, record, specs)?);
     Ok(found)
@@ -163,14 +176,14 @@ fn group_warnings(
     let freshness = if record.enabled { Freshness::Cached } else { Freshness::BestEffort };
     let list = groups::list(cx, specs, freshness)?;
     let mut found: Vec<_> = all.iter().filter_map(|group| rename_warning(&list, group)).collect();
-    let warning = |group: GroupV1| match list.get(&group).map(|listed| listed.members) {
-        Some(1..) => None,
-        _ if !list.is_complete_for(&group.resolver) => Some(ApplicationWarning::UncheckedGroup(group)),
-        Some(0) => Some(ApplicationWarning::EmptyGroup(group)),
-        None => Some(ApplicationWarning::MissingGroup(group)),
-    };
-    if record.enabled {
-        found.extend(all.into_iter().filter_map(warning));
+    for group in all.iter().filter(|_| record.enabled) {
+        let GroupV1 { name, resolver, .. } = group;
+        found.push(WarningKind::Problem.saying(match list.get(group).map(|listed| listed.members) {
+            Some(1..) => continue,
+            _ if !list.is_complete_for(resolver) => text!(app_group_name_could_not, name, resolver),
+            Some(0) => text!(app_group_name_no_members, name),
+            None => text!(app_group_name_not_found, name),
+        }));
     }
     Ok(found)
 }
@@ -178,10 +191,10 @@ fn group_warnings(
 fn rename_warning(list: &GroupList, group: &GroupV1) -> Option<ApplicationWarning> {
     let has_name = |other: &GroupV1| other.name.eq_ignore_ascii_case(&group.name);
     let current = list.get(group).filter(|listed| !has_name(&listed.group))?;
-    let namesake = list.groups.iter().find(|listed| has_name(&listed.group));
-    Some(ApplicationWarning::RenamedGroup {
-        group: group.clone(),
-        name: current.group.name.clone(),
-        namesake: namesake.map(|listed| listed.group.clone()),
-    })
+    let (old, new) = (&group.name, &current.group.name);
+    let message = match list.groups.iter().map(|listed| &listed.group).find(|other| has_name(other)) {
+        Some(GroupV1 { resolver, id, .. }) => text!(app_here_old_still_means, old, new, resolver, id),
+        None => text!(app_group_old_now_called, old, new),
+    };
+    Some(WarningKind::RenamedGroup { group: group.clone(), name: new.clone() }.saying(message))
 }

@@ -86,6 +86,14 @@ fn assert_fails<T: std::fmt::Debug>(result: Result<T, Refusal>, expected: &str) 
     assert!(message.contains(expected), "{message}");
 }
 
+fn kinds(warnings: &[ApplicationWarning]) -> Vec<WarningKind> {
+    warnings.iter().map(|warning| warning.kind.clone()).collect()
+}
+
+fn messages(warnings: &[ApplicationWarning]) -> Vec<String> {
+    warnings.iter().map(|warning| warning.message.to_string()).collect()
+}
+
 #[test]
 fn defaults_are_strict_and_omitted_values_are_kept() {
     let mut state = site();
@@ -236,7 +244,7 @@ fn a_revoked_key_never_comes_back() {
     assert_eq!(Vec::from_iter(stored(&state, "ssh").connection.keys.iter().map(key_id)), [new]);
     state.run(&remove("ssh")).unwrap();
     assert!(roll_back(&mut state, 1).unwrap().warnings.concat().contains("has no key"));
-    assert_eq!(ssh_status(&mut state).warnings, [ApplicationWarning::NoConnection]);
+    assert_eq!(kinds(&ssh_status(&mut state).warnings), [WarningKind::NoConnection]);
 }
 
 #[test]
@@ -298,7 +306,9 @@ fn files_and_rollbacks_keep_every_field() {
     document["applications"]["vpn"]["groups"] = json!([{ "name": "ops", "resolver": "staff", "id": "42" }]);
     assert_eq!(
         state.run(&file(&document)).unwrap().warnings,
-        ["applications.vpn: group ops not found by its ID"]
+        [
+            "applications.vpn: The group ops was not found in this realm. To use a new group of that name, enter its DN or ID."
+        ]
     );
     document["applications"]["vpn"]["group"] = json!("vpn");
     assert_fails(state.run(&file(&document)), "unknown field 'group'");
@@ -373,9 +383,11 @@ fn counts_and_warnings_tell_an_outage_from_a_missing_group() {
     }
     let group = stored(&state, "ssh").groups[0].clone();
     set_alices_groups(&mut state, "");
-    assert_eq!(ssh_status(&mut state).warnings, [ApplicationWarning::MissingGroup(group.clone())]);
+    let missing = text!(app_group_name_not_found, name = group.name);
+    assert_eq!(messages(&ssh_status(&mut state).warnings), [missing.to_string()]);
     state.unavailable_resolvers.insert(TestState::spec("staff"));
-    assert_eq!(state.run(&ssh()).unwrap().warnings, [ApplicationWarning::UncheckedGroup(group)]);
+    let unchecked = text!(app_group_name_could_not, name = group.name, resolver = group.resolver);
+    assert_eq!(messages(&state.run(&ssh()).unwrap().warnings), [unchecked.to_string()]);
     assert!(!ssh_status(&mut state).enrollment.unwrap().is_complete);
 
     add_policy(&mut state, "lab_only", "admin", "*", "lab");
@@ -391,10 +403,15 @@ fn a_name_that_another_group_has_taken_keeps_its_group_with_a_warning() {
     state
         .run(&SetApplication { groups: Some(vec![GroupChoice::Exact(called_admins("ops"))]), ..ssh() })
         .unwrap();
-    let expected = [ApplicationWarning::RenamedGroup {
-        group: called_admins("ops"),
-        name: "ops".into(),
-        namesake: Some(called_admins("admins")),
+    let expected = [ApplicationWarning {
+        kind: WarningKind::RenamedGroup { group: called_admins("ops"), name: "ops".into() },
+        message: text!(
+            app_here_old_still_means,
+            old = "admins",
+            new = "ops",
+            resolver = "staff",
+            id = "admins"
+        ),
     }];
     for enabled in [Some(false), Some(true)] {
         let saved = state.run(&SetApplication { enabled, groups: groups("admins"), ..ssh() }).unwrap();

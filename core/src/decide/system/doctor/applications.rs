@@ -3,13 +3,13 @@
 use tessera_texts::text;
 
 use super::finding::{AffectedObject, Finding};
+use super::issuer;
 use super::resolvers::unchecked;
 use crate::configuration::Configuration;
 use crate::configuration::application::Application;
 use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decide::login::autoenroll::parse_types;
-use crate::decide::system::issuer::{self, IssuerProblem};
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::catalogue::authentication::PUSH_CONFIRMATION;
@@ -25,7 +25,8 @@ pub(super) fn check(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     for application in configuration.applications.values().filter(|found| found.record.enabled) {
         let (name, record) = (application.name.as_str(), &application.record);
         findings.extend((!record.is_reachable()).then(|| no_connection(name)));
-        findings.extend(issuer::check(cx, application)?.iter().map(|problem| issuer_problem(name, problem)));
+        findings
+            .extend(issuer::check(cx, application)?.into_iter().map(|finding| at_application(name, finding)));
         findings.extend(check_autoenrollment(&configuration, application));
         if application.is_push_only() && lacks_one_tap_push(&configuration, application) {
             findings.push(no_one_tap_push(name));
@@ -63,10 +64,9 @@ pub(super) fn no_connection(application: &str) -> Finding {
         .about(AffectedObject::Application, &[application])
 }
 
-pub(super) fn issuer_problem(application: &str, problem: &IssuerProblem) -> Finding {
-    let (code, message, fix) = problem.describe();
-    let message = text!(doctor_application_application_message, application, message);
-    Finding::warning(code, message, fix).about(AffectedObject::Application, &[application])
+pub(super) fn at_application(application: &str, finding: Finding) -> Finding {
+    let message = text!(doctor_application_application_message, application, message = finding.message);
+    Finding { message, ..finding }.about(AffectedObject::Application, &[application])
 }
 
 pub(super) fn grace_period(application: &str, until: UnixMillis) -> Finding {

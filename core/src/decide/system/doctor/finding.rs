@@ -2,22 +2,16 @@
 
 use tessera_texts::Text;
 
-/// The urgency of a finding. More urgent values sort first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Severity {
-    /// The second factor can be bypassed, logins fail, or the cluster is about to fail.
-    Serious,
-    /// A risk that an operator may accept, for example during a rollout.
-    Warning,
-}
+use crate::text::named_enum::named_enum;
 
-impl Severity {
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Serious => "serious",
-            Self::Warning => "warning",
-        }
+named_enum! {
+    /// The urgency of a finding. More urgent values sort first.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Severity {
+        /// The second factor can be bypassed, logins fail, or the cluster is about to fail.
+        Serious = "serious",
+        /// A risk that an operator may accept, for example during a rollout.
+        Warning = "warning",
     }
 }
 

@@ -7,14 +7,13 @@ use super::finding::Finding;
 use super::tests::{findings, hardened_state, policy, store};
 use super::tokens::AffectedTokens;
 use super::{
-    administrators, applications, audit_log, cluster, conditions, faults, leavers, members, namesakes,
-    providers, resolvers, settings,
+    administrators, applications, audit_log, cluster, conditions, faults, issuer, leavers, members,
+    namesakes, providers, resolvers, settings,
 };
 use crate::audit::AuditProblem;
 use crate::configuration::fields::ignored_settings::{IgnoredSetting, Reason};
 use crate::configuration::fields::proxy::UnusedProxy;
 use crate::decide::cluster::setup_issuers::keys_sent;
-use crate::decide::system::issuer::IssuerProblem;
 use crate::policy::role::Holder;
 use crate::record::Channel;
 use crate::time::UnixMillis;
@@ -86,7 +85,7 @@ fn policy_examples() -> Vec<Example> {
 }
 
 fn login_examples() -> Vec<Example> {
-    let issuer = |problem| (applications::issuer_problem("wiki", &problem), "");
+    let at_wiki = |finding| (applications::at_application("wiki", finding), "");
     vec![
         (conditions::realm_shut_out("lab", &"lab_users".into()), ""),
         (
@@ -102,13 +101,10 @@ fn login_examples() -> Vec<Example> {
         (applications::empty_group("vpn", "sales"), ""),
         (applications::renamed_group("wiki", "sales", "retail"), ""),
         (applications::no_connection("vpn"), ""),
-        issuer(IssuerProblem::Missing),
-        issuer(IssuerProblem::ReusableUserIds("useridresolver.LDAPIdResolver.IdResolver.staff".into())),
-        issuer(IssuerProblem::Changed {
-            old: "https://otp.example.com".into(),
-            new: "https://login.example.com".into(),
-        }),
-        issuer(IssuerProblem::PasskeyDomain("example.org".into())),
+        at_wiki(issuer::missing()),
+        at_wiki(issuer::reusable_user_ids("staff")),
+        at_wiki(issuer::changed("https://otp.example.com", "https://login.example.com")),
+        at_wiki(issuer::passkey_domain("example.org")),
         (
             applications::no_one_tap_push("desktop"),
             "Applies to RADIUS applications that check the first factor and allow only push.",
@@ -228,7 +224,7 @@ fn codes_in_sources() -> BTreeSet<String> {
     let decide = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src/decide");
     let files = std::fs::read_dir(decide.join("system/doctor")).unwrap().map(|entry| entry.unwrap().path());
     let checks = files.filter(|path| !path.ends_with("tests.rs") && !path.ends_with("reference.rs"));
-    let others = ["system/issuer.rs", "cluster/setup_issuers.rs"].map(|path| decide.join(path));
+    let others = [decide.join("cluster/setup_issuers.rs")];
     let sources: String = checks.chain(others).map(|path| std::fs::read_to_string(path).unwrap()).collect();
     let code = regex::Regex::new(r#""([a-z]+(?:_[a-z]+)+)","#).unwrap();
     let literals = code.captures_iter(&sources).map(|found| found[1].to_owned());

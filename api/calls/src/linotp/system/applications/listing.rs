@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::applications::{other_callers, recent_logins, warning_text};
+use tessera_api_ops::applications::{other_callers, recent_logins};
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::login_outcome::LoginResult;
@@ -16,7 +16,6 @@ use tessera_core::decide::system::applications::{
 };
 use tessera_node::audit::CheckedAuditRow;
 use tessera_proto as proto;
-use tessera_texts::Language;
 
 const TOKEN_FAILURE: &str = "token_request_failed";
 
@@ -100,7 +99,7 @@ fn login(CheckedAuditRow { row, .. }: CheckedAuditRow) -> proto::ApplicationLogi
 }
 
 pub(super) fn warning_texts(warnings: &[ApplicationWarning]) -> Vec<String> {
-    warnings.iter().map(|warning| warning_text(warning, Language::En)).collect()
+    warnings.iter().map(|warning| warning.message.to_string()).collect()
 }
 
 pub(crate) const LIST: Doc =

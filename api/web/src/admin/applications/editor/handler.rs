@@ -10,6 +10,7 @@ use tessera_api_ops::impact::preview;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::applications::{
     ApplicationEntry, ApplicationWarning, CheckApplications, ListApplications, OidcChange, SetApplication,
+    WarningKind,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::record::{ApplicationKind, Key, OidcOptionsV1};
@@ -62,7 +63,7 @@ async fn renames(call: &Call, entry: &ApplicationEntry) -> Vec<ApplicationWarnin
     let statuses = load(loading_timeout(call), Box::pin(call.run(check))).await;
     let status = statuses.ready().and_then(|all| all.get(&entry.application.name));
     let warnings = status.into_iter().flat_map(|status| &status.warnings);
-    warnings.filter(|warning| matches!(warning, ApplicationWarning::RenamedGroup { .. })).cloned().collect()
+    warnings.filter(|warning| matches!(warning.kind, WarningKind::RenamedGroup { .. })).cloned().collect()
 }
 
 /// Breaks with the next page once the application is saved.

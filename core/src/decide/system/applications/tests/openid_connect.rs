@@ -3,8 +3,7 @@ use crate::audit::reason::FailureReason;
 use crate::decide::directory::user::UserParams;
 use crate::decide::login::dry_run::overview::UserApplications;
 use crate::decide::login::dry_run::{Acceptance, Outcome, Rejection};
-use crate::decide::system::doctor::{CheckConfiguration, Finding};
-use crate::decide::system::issuer::IssuerProblem;
+use crate::decide::system::doctor::{CheckConfiguration, Finding, issuer};
 use crate::decide::system::settings::{DelConfig, SetConfig};
 use crate::decide::tokens::passkey_standing::{PASSWORD_SHOWN_KEY, Standing};
 use crate::record::{GroupV1, InfoValue, SigningAlgorithm, token_info};
@@ -65,7 +64,7 @@ fn nothing_waives_a_secret_that_is_in_use() {
 
     let id = Some(key_id(&stored(&state, "wiki").connection.keys[0]));
     state.run(&RevokeApplicationKey { name: "wiki".into(), id }).unwrap();
-    assert_eq!(state.run(&wiki()).unwrap().warnings, [ApplicationWarning::NoConnection]);
+    assert_eq!(kinds(&state.run(&wiki()).unwrap().warnings), [WarningKind::NoConnection]);
     assert!(!client(&state).is_public);
     assert!(state.run(&public(true)).unwrap().warnings.is_empty());
 }
@@ -99,15 +98,15 @@ fn a_changed_public_url_is_reported_until_the_application_is_saved() {
     assert!(state.run(&wiki()).unwrap().warnings.is_empty());
     let mut warnings_at = |url: &str| {
         state.set("selfservice.url", url);
-        state.run(&CheckApplications::default()).unwrap().pop_first().unwrap().1.warnings
+        messages(&state.run(&CheckApplications::default()).unwrap().pop_first().unwrap().1.warnings)
     };
     assert!(warnings_at("https://login.example.com/selfservice/").is_empty());
-    assert_eq!(warnings_at("http://login.example.com"), [ApplicationWarning::Issuer(IssuerProblem::Missing)]);
-    let changed =
-        ApplicationWarning::Issuer(IssuerProblem::Changed { old: ISSUER.into(), new: MOVED.into() });
-    let passkeys = ApplicationWarning::Issuer(IssuerProblem::PasskeyDomain("example.com".into()));
+    let [missing, changed, passkeys] =
+        [issuer::missing(), issuer::changed(ISSUER, MOVED), issuer::passkey_domain("example.com")]
+            .map(|finding| format!("{} {}", finding.message, finding.fix));
+    assert_eq!(warnings_at("http://login.example.com"), [missing]);
     assert_eq!(warnings_at(MOVED), [changed, passkeys.clone()]);
-    assert_eq!(state.run(&named("wiki")).unwrap().warnings, [passkeys]);
+    assert_eq!(messages(&state.run(&named("wiki")).unwrap().warnings), [passkeys]);
 }
 
 #[test]
