@@ -14,7 +14,6 @@ use super::application::has_pin;
 use super::dry_run::overview::visible_applications;
 use super::dry_run::{Client, DryRun, Outcome, Rejection, Report};
 use crate::audit::account::Accounts;
-use crate::audit::reason::FailureReason;
 use crate::audit::search::Filter;
 use crate::audit::source::SourceNote;
 use crate::context::{Context, Request};
@@ -48,6 +47,7 @@ pub struct Diagnose {
     pub user: UserParams,
     /// `client`: the address the user logs in from. If absent, policies restricted by address are assumed to match.
     pub client: Option<String>,
+    pub application: Option<ApplicationName>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,6 +101,12 @@ pub struct Diagnosis {
     pub uses_token_pin: bool,
     pub invitation: Option<OpenInvitation>,
     pub protection: ProtectionStatus,
+    /// The application that the request names, or that its address belongs to.
+    pub application: Option<ApplicationName>,
+    /// The dry run's result, which `reason` names.
+    pub outcome: Outcome,
+    /// The outcome at `application`, or else at each of the user's applications in the realms that the caller may see.
+    pub applications: Vec<(ApplicationName, Outcome)>,
 }
 
 impl Request for Diagnose {
@@ -108,78 +114,20 @@ impl Request for Diagnose {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Diagnosis, Stop> {
-        Ok(self.run(cx, None)?.0)
-    }
-}
-
-/// Like [`Diagnose`], at one application or with the outcome at each.
-#[derive(Clone, Debug, Default)]
-pub struct DiagnoseApplications {
-    pub login: Diagnose,
-    pub application: Option<ApplicationName>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ApplicationDiagnosis {
-    pub diagnosis: Diagnosis,
-    /// The application that the request names, or that its address belongs to.
-    pub application: Option<ApplicationName>,
-    /// Why the login is rejected, as the audit log would say.
-    pub failure: Option<FailureReason>,
-    /// The outcome at that application, or else at each of the user's applications.
-    pub outcomes: Vec<(ApplicationName, Outcome)>,
-}
-
-impl Request for DiagnoseApplications {
-    type Reply = ApplicationDiagnosis;
-    const NEEDS_READ_BARRIER: bool = true;
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let (diagnosis, report) = self.login.run(cx, self.application.as_ref())?;
-        let failure = if let Outcome::Rejected(Rejection::Reason(reason)) = report.outcome {
-            Some(reason)
-        } else {
-            None
-        };
-        let mut outcomes = match (&report.application, report.outcome, &report.user) {
-            (Some(name), outcome, _) => vec![(name.clone(), outcome)],
-            (None, Outcome::Rejected(Rejection::Error(refusal)), _) if report.rules.is_empty() => {
-                return Err(refusal.into());
-            }
-            (None, _, UserResolution::Known(user)) => visible_applications(cx, user)?
-                .into_iter()
-                .map(|access| (access.name, access.outcome))
-                .collect(),
-            (None, ..) => Vec::new(),
-        };
-        if diagnosis.hash_problem.is_some() {
-            for (_, outcome) in &mut outcomes {
-                password::reject_password_login(outcome);
-            }
-        }
-        Ok(ApplicationDiagnosis { diagnosis, application: report.application, failure, outcomes })
-    }
-}
-
-impl Diagnose {
-    fn run(
-        &self,
-        cx: &mut Context<'_>,
-        application: Option<&ApplicationName>,
-    ) -> Result<(Diagnosis, Report), Stop> {
         let entered = parse_simulated_client(self.client.as_deref().unwrap_or_default())?;
         // Any permission on a realm's tokens implies permission to list them.
         let granted = granted_realms(cx, &[])?;
         let configuration = cx.view.configuration();
         let (mut user, mut client) = (self.user.clone(), Client::at(&configuration, entered));
-        if let Some(name) = application {
+        if let Some(name) = &self.application {
             let missing = || Refusal::NotFound(text!(common_application_name_not_found, name));
             let record = &configuration.application(name).ok_or_else(missing)?.record;
             client.radius_client.take_if(|gateway| !record.connection.radius_clients.contains(gateway));
             client.application = Some(name.clone());
             user.realm = user.realm.or_else(|| (!record.is_linotp()).then(|| record.realm.to_string()));
         }
-        if cx.uncached(|cx| identify_user(cx, &user))? == UserResolution::NoUser {
+        let named = cx.uncached(|cx| identify_user(cx, &user))?;
+        if named == UserResolution::NoUser {
             return Err(Refusal::MissingParameter("user").into());
         }
         let report = DryRun { user: user.clone(), client, method: None }.diagnose(cx)?;
@@ -194,9 +142,23 @@ impl Diagnose {
                 Some(name) => Filter::All(vec![logins, SourceNote::application_filter(name.as_str())]),
                 None => logins,
             });
+        diagnosis.applications = match (report.application, &report.user, &named) {
+            (Some(name), ..) => vec![(name, report.outcome)],
+            // `setrealm` can lead to a realm without the user, which does not keep them from their applications.
+            (None, UserResolution::Known(user), _) | (None, _, UserResolution::Known(user)) => {
+                visible_applications(cx, user)?
+            }
+            (None, ..) => Vec::new(),
+        };
+        if diagnosis.hash_problem.is_some() {
+            diagnosis
+                .applications
+                .iter_mut()
+                .for_each(|(_, outcome)| password::reject_password_login(outcome));
+        }
         cx.audit.action_detail = diagnosis.reason.name().into();
         cx.audit.success = true;
-        Ok((diagnosis, report))
+        Ok(diagnosis)
     }
 }
 
@@ -232,6 +194,9 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         uses_token_pin: true,
         invitation: None,
         protection: ProtectionStatus::default(),
+        application: report.application.clone(),
+        outcome: report.outcome.clone(),
+        applications: Vec::new(),
     };
     found.person = match (&report.user, &found.realm) {
         (UserResolution::Known(user), _) => Some(PersonStatus::load(cx, user)?),
@@ -361,7 +326,8 @@ mod tests {
 
     #[track_caller]
     fn run_diagnosis(state: &mut TestState, login: &str, client: &str) -> Diagnosis {
-        let request = Diagnose { user: UserParams::login(login), client: Some(client.to_owned()) };
+        let request =
+            Diagnose { user: UserParams::login(login), client: Some(client.to_owned()), application: None };
         let found = state.run(&request).unwrap();
         assert_eq!(&*state.last_audit().action_detail, found.reason.name());
         found
@@ -470,7 +436,8 @@ mod tests {
         assert_eq!(run_diagnosis(&mut state, "alice", "10.1.2.3").reason, DiagnosisReason::TokenForbidden);
         assert_eq!(run_diagnosis(&mut state, "alice", "").reason, DiagnosisReason::TokenForbidden);
         assert_eq!(run_diagnosis(&mut state, "alice", "192.0.2.1").reason, DiagnosisReason::Ready);
-        let request = Diagnose { user: UserParams::login("alice"), client: Some("vpn".to_owned()) };
+        let request =
+            Diagnose { user: UserParams::login("alice"), client: Some("vpn".to_owned()), application: None };
         assert!(matches!(state.run(&request), Err(refusal) if refusal.to_string().contains("'vpn'")));
         assert_eq!(state.run(&Diagnose::default()), Err(Refusal::MissingParameter("user")));
     }
@@ -494,7 +461,7 @@ mod tests {
         assert!(run_diagnosis(&mut state, "alice", "").logins.is_some());
         add_policy_for(&mut state, "a", "audit", "view", "eve");
         add_policy(&mut state, "p", "admin", "enable", "lab");
-        let request = |login| Diagnose { user: UserParams::login(login), client: None };
+        let request = |login| Diagnose { user: UserParams::login(login), ..Diagnose::default() };
         assert!(matches!(state.run(&request("alice")), Err(Refusal::NotAllowed(_))));
         assert!(matches!(state.run(&request("nobody")), Err(Refusal::NotAllowed(_))));
         add_policy(&mut state, "p", "admin", "enable", "corp");

@@ -3,8 +3,10 @@
 use super::session::{SelfServiceAction, Session};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::login::dry_run::overview::applications_of;
+use crate::decide::directory::user::KnownUser;
+use crate::decide::login::dry_run::overview::{applications_of, report_at};
 use crate::decide::login::dry_run::{Outcome, Rejection};
+use crate::decide::tokens::passkey_standing;
 use crate::decision::Stop;
 use crate::user::ApplicationName;
 
@@ -21,24 +23,34 @@ impl SelfServiceAction for ShowInstructions {
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop> {
-        let concerns_user = |outcome: &Outcome| match outcome {
-            Outcome::Accepted(_) | Outcome::Forwarded | Outcome::Unknown(_) => true,
-            Outcome::Rejected(rejection) => matches!(
-                rejection,
-                Rejection::Reason(FailureReason::MethodNotAllowed | FailureReason::TokenHasNoPin)
-            ),
-        };
-        let mut instructions = Vec::new();
-        for mut access in applications_of(cx, &session.user)? {
-            if access.accepts_passkey_alone
-                && let Outcome::Accepted(acceptance) = &mut access.outcome
+        instructions(cx, &session.user)
+    }
+}
+
+pub(crate) fn instructions(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+) -> Result<Vec<(ApplicationName, Outcome)>, Stop> {
+    let concerns_user = |outcome: &Outcome| match outcome {
+        Outcome::Accepted(_) | Outcome::Forwarded | Outcome::Unknown(_) => true,
+        Outcome::Rejected(rejection) => matches!(
+            rejection,
+            Rejection::Reason(FailureReason::MethodNotAllowed | FailureReason::TokenHasNoPin)
+        ),
+    };
+    let mut instructions = Vec::new();
+    for application in applications_of(cx, user) {
+        let mut report = report_at(cx, &application, user)?;
+        for (serial, outcome) in report.tokens.iter().filter(|_| application.oidc().is_some()) {
+            if let (Outcome::Accepted(_), Outcome::Accepted(easiest)) = (outcome, &mut report.outcome)
+                && passkey_standing::works_alone(cx, user, serial)?
             {
-                acceptance.first_factor = None;
-            }
-            if concerns_user(&access.outcome) {
-                instructions.push((access.name, access.outcome));
+                easiest.first_factor = None;
             }
         }
-        Ok(instructions)
+        if concerns_user(&report.outcome) {
+            instructions.push((application.name.clone(), report.outcome));
+        }
     }
+    Ok(instructions)
 }

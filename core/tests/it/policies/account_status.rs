@@ -72,7 +72,7 @@ impl Site {
     }
 
     fn diagnose(&mut self, login: &str) -> DiagnosisReason {
-        self.state.run(&Diagnose { user: UserParams::login(login), client: None }).unwrap().reason
+        self.state.run(&Diagnose { user: UserParams::login(login), ..Diagnose::default() }).unwrap().reason
     }
 }
 

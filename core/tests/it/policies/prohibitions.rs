@@ -38,7 +38,10 @@ const CONTESTS: [([&str; 3], [&str; 3], bool); 10] = [
 ];
 
 fn why(site: &mut Site, user: &str, client: &str) -> DiagnosisReason {
-    site.state.run(&Diagnose { user: UserParams::login(user), client: some_string(client) }).unwrap().reason
+    site.state
+        .run(&Diagnose { user: UserParams::login(user), client: some_string(client), application: None })
+        .unwrap()
+        .reason
 }
 
 /// Returns whether the preview shows the policy's action as on, before and after saving.
@@ -150,7 +153,7 @@ cases! {
     a_false_wildcard_grants_nothing(site) {
         site.policy(policy_with_action("*=false").scope("admin"));
         let user = UserParams::login("hans");
-        assert!(matches!(site.state.run(&Diagnose { user: user.clone(), client: None }), Err(Refusal::NotAllowed(_))));
+        assert!(matches!(site.state.run(&Diagnose { user: user.clone(), ..Diagnose::default() }), Err(Refusal::NotAllowed(_))));
         assert!(matches!(site.state.run(&Remove { user, ..Remove::default() }), Err(Refusal::NotAllowed(_))));
     }
 }

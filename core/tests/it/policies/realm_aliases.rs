@@ -71,7 +71,7 @@ impl Site {
     }
 
     fn explain_login(&mut self, user: &str) -> Diagnosis {
-        self.state.run(&Diagnose { user: UserParams::login(user), client: None }).unwrap()
+        self.state.run(&Diagnose { user: UserParams::login(user), ..Diagnose::default() }).unwrap()
     }
 }
 

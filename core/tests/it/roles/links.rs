@@ -32,7 +32,11 @@ fn follow(state: &mut TestState, link: &SessionCredential) -> Result<(), Refusal
 }
 
 fn is_shown_as_open(state: &mut TestState, invited: &str) -> bool {
-    state.run(&Diagnose { user: UserParams::login(invited), client: None }).unwrap().invitation.is_some()
+    state
+        .run(&Diagnose { user: UserParams::login(invited), ..Diagnose::default() })
+        .unwrap()
+        .invitation
+        .is_some()
 }
 
 #[test]

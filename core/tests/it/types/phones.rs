@@ -101,7 +101,7 @@ fn qr_token_activates_on_its_first_response() {
     assert!(!run(&mut state, &check_request("alice", "pin")).accepted());
     assert_eq!(&*state.last_audit().action_detail, "Token inactive");
     let why = |state: &mut TestState| {
-        let alice = Diagnose { user: UserParams::login("alice"), client: None };
+        let alice = Diagnose { user: UserParams::login("alice"), ..Diagnose::default() };
         state.run(&alice).unwrap().reason.name()
     };
     assert_eq!(why(&mut state), "unconnected");

@@ -15,9 +15,8 @@ use tessera_core::audit::account::Accounts;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::login::diagnosis::{
-    Diagnose, DiagnoseApplications, DiagnosedToken, Diagnosis, DiagnosisReason,
-};
+use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, DiagnosisReason};
+use tessera_core::decide::login::dry_run::{Outcome, Rejection};
 use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::UnfamiliarAttempts;
 use tessera_core::decide::user_status::UserStatus;
@@ -192,59 +191,49 @@ pub(crate) const WHY: Doc =
         ]);
 
 pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
-    let login = Diagnose { user: call.user(), client: call.params.get_owned("client") };
     let application = call.params.non_empty("application").map(Into::into);
-    let found = call.run(DiagnoseApplications { login, application }).await?;
-    let Diagnosis {
-        login,
-        realm,
-        reason,
-        password_problem,
-        hash_problem,
-        has_former_factor,
-        linked_resolver,
-        person,
-        status,
-        rules,
-        tokens,
-        logins,
-        accounts,
-        protection,
-        ..
-    } = found.diagnosis;
-    let (last_login, unread) = match newest_rows(&call.shared.node, logins, 1).await {
+    let found = call
+        .run(Diagnose { user: call.user(), client: call.params.get_owned("client"), application })
+        .await?;
+    let failure = match found.outcome {
+        Outcome::Rejected(Rejection::Reason(reason)) => Some(reason.code()),
+        // No field of the reply would show the error, such as an invalid policy.
+        Outcome::Rejected(Rejection::Error(refusal))
+            if found.application.is_none() && found.rules.is_empty() =>
+        {
+            return Err(Failure::Refused { refusal, id: 1 });
+        }
+        Outcome::Rejected(_) | Outcome::Accepted(_) | Outcome::Forwarded | Outcome::Unknown(_) => None,
+    };
+    let (last_login, unread) = match newest_rows(&call.shared.node, found.logins, 1).await {
         Ok(mut rows) => (rows.pop(), None),
         Err(unread) => (None, Some(unread)),
     };
+    let recipient_problem = |token: &DiagnosedToken| {
+        Some((token.serial.to_string(), token.recipient_problem.as_ref()?.to_string()))
+    };
+    let applications =
+        found.applications.iter().map(|(name, outcome)| ExpectedLogin::new(Some(name), outcome));
     Ok(reply::value(LoginDiagnosisResponse {
-        reason: reason.name(),
-        failure: found.failure.map(FailureReason::code),
-        former_factor: has_former_factor.then_some(true),
-        linked_resolver: linked_resolver.as_ref().map(ToString::to_string),
-        password_problem: password_problem.map(DiagnosisReason::name),
-        hash_problem: hash_problem.as_ref().map(ToString::to_string),
-        person: person.map(PersonState::from),
-        status: status.map(UserStatus::name),
-        user: login,
-        realm: realm.map(|realm| realm.to_string()),
-        rules,
-        recipient_problems: tokens
-            .iter()
-            .filter_map(|token| {
-                Some((token.serial.to_string(), token.recipient_problem.as_ref()?.to_string()))
-            })
-            .collect(),
-        tokens: tokens.into_iter().map(Token::from).collect(),
+        reason: found.reason.name(),
+        failure,
+        former_factor: found.has_former_factor.then_some(true),
+        linked_resolver: found.linked_resolver.as_ref().map(ToString::to_string),
+        password_problem: found.password_problem.map(DiagnosisReason::name),
+        hash_problem: found.hash_problem.as_ref().map(ToString::to_string),
+        person: found.person.map(PersonState::from),
+        status: found.status.map(UserStatus::name),
+        user: found.login,
+        realm: found.realm.map(|realm| realm.to_string()),
+        rules: found.rules,
+        recipient_problems: found.tokens.iter().filter_map(recipient_problem).collect(),
+        tokens: found.tokens.into_iter().map(Token::from).collect(),
         application: found.application.map(|name| name.to_string()),
-        applications: found
-            .outcomes
-            .iter()
-            .map(|(name, outcome)| ExpectedLogin::new(Some(name), outcome))
-            .collect(),
-        last_login: last_login.map(|row| LastLogin::new(row, &accounts)),
+        applications: applications.collect(),
+        last_login: last_login.map(|row| LastLogin::new(row, &found.accounts)),
         last_login_unknown: unread.map(UnknownLastLogin::from),
-        familiar_networks: protection.familiar_networks.iter().map(ToString::to_string).collect(),
-        unfamiliar_failures: protection.tokens.into_iter().map(UnfamiliarFailures::from).collect(),
+        familiar_networks: found.protection.familiar_networks.iter().map(ToString::to_string).collect(),
+        unfamiliar_failures: found.protection.tokens.into_iter().map(UnfamiliarFailures::from).collect(),
     }))
 }
 

@@ -5,12 +5,13 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_ops::login_outcome::describe;
 use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::login::diagnosis::{Diagnosis, DiagnosisReason};
 use tessera_core::decide::login::dry_run::Outcome;
-use tessera_core::decide::login::dry_run::overview::{ApplicationAccess, UserApplications};
 use tessera_core::decide::users::user_groups::ShowUserGroups;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::availability::Availability;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_core::user::ApplicationName;
 use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
@@ -58,7 +59,7 @@ impl<T> Lookup<T> {
 #[derive(Clone, Debug)]
 pub(super) struct Access {
     groups: Lookup<String>,
-    applications: Lookup<ApplicationAccess>,
+    applications: Lookup<(ApplicationName, Outcome)>,
     needs_application: bool,
     may_open_applications: bool,
 }
@@ -69,6 +70,7 @@ impl Access {
         call: &Call,
         ctx: &AdminContext,
         user: &UserParams,
+        diagnosis: &Diagnosis,
         is_resolved: bool,
     ) -> Result<Self, Failure> {
         let configuration = call.shared.node.configuration();
@@ -79,13 +81,11 @@ impl Access {
                 Lookup::new(call.run_as_action("admin/userlist", ShowUserGroups(user.clone())).await)?
             }
         };
-        let applications = match (configuration.applications.is_empty(), is_resolved) {
-            (true, _) => Lookup::Omitted,
-            (false, false) => Lookup::Unknown,
-            (false, true) => {
-                let found = call.run_as_action("admin/why", UserApplications { user: user.clone() }).await;
-                Lookup::new(found.map(Availability::Available))?
-            }
+        let applications = match (diagnosis.reason, diagnosis.applications.as_slice()) {
+            _ if configuration.applications.is_empty() => Lookup::Omitted,
+            _ if !is_resolved => Lookup::Unknown,
+            (DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser, []) => Lookup::Omitted,
+            (_, found) => Lookup::Found(found.to_vec()),
         };
         Ok(Self {
             groups,
@@ -106,11 +106,11 @@ impl Access {
     ) -> Option<(Tone, String)> {
         let applications = if let Lookup::Found(found) = &self.applications { found.as_slice() } else { &[] };
         let is_unknown = matches!(self.applications, Lookup::Unknown)
-            || applications.iter().any(|access| matches!(access.outcome, Outcome::Unknown(_)));
+            || applications.iter().any(|(_, outcome)| matches!(outcome, Outcome::Unknown(_)));
         let total = applications.len();
         let usable = applications
             .iter()
-            .filter(|access| matches!(access.outcome, Outcome::Accepted(_) | Outcome::Forwarded))
+            .filter(|(_, outcome)| matches!(outcome, Outcome::Accepted(_) | Outcome::Forwarded))
             .count();
         Some(match (passes_diagnosis, usable) {
             (false, 0) => return None,
@@ -132,26 +132,25 @@ impl Access {
 
     pub(super) fn render_applications(&self, language: Language) -> Html {
         self.applications.section(language, language.say(msg::common_applications), |applications| {
-            html! { ul.card.lines { @for access in applications { (self.application(language, access)) } } }
+            html! { ul.card.lines { @for (name, outcome) in applications { (self.application(language, name.as_str(), outcome)) } } }
         })
     }
 
-    fn application(&self, language: Language, access: &ApplicationAccess) -> Html {
-        let (style, text) = match &access.outcome {
+    fn application(&self, language: Language, name: &str, outcome: &Outcome) -> Html {
+        let (style, text) = match outcome {
             Outcome::Accepted(acceptance) if acceptance.factors < 2 => (StatusStyle::Warn, msg::user_allowed),
             Outcome::Accepted(_) => (StatusStyle::Healthy, msg::user_allowed),
             Outcome::Forwarded => (StatusStyle::New, msg::user_forwarded),
             Outcome::Rejected(_) => (StatusStyle::Off, msg::user_no_access),
             Outcome::Unknown(_) => (StatusStyle::Warn, msg::user_unknown),
         };
-        let name = access.name.as_str();
         html! {
             li {
                 div.toolbar {
                     h3 { @if self.may_open_applications { a href={ "/manage/applications/" (url_encode(name)) } { (name) } } @else { (name) } }
                     (style.badge(&language.say(text)))
                 }
-                p.soft { (describe(&access.outcome, language)) }
+                p.soft { (describe(outcome, language)) }
             }
         }
     }

@@ -52,7 +52,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
 
 async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Users).await?;
-    let diagnosis = call.run_as_action("admin/why", Diagnose { user: user.clone(), client: None }).await?;
+    let diagnosis =
+        call.run_as_action("admin/why", Diagnose { user: user.clone(), ..Diagnose::default() }).await?;
     // Without the resolver, the other reads would fail or find nothing.
     let is_resolved =
         diagnosis.reason != DiagnosisReason::ResolverUnavailable || !diagnosis.tokens.is_empty();
@@ -70,7 +71,7 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         }
         false => None,
     };
-    let access = Access::load(&call, &ctx, &user, is_resolved).await?;
+    let access = Access::load(&call, &ctx, &user, &diagnosis, is_resolved).await?;
     let field =
         |name: &str| entry.as_ref().and_then(|entry| entry.attributes.get(name)).map_or("", String::as_str);
     let name = full_name(field("givenname"), field("surname"), login);

@@ -2,103 +2,59 @@
 
 use crate::audit::reason::FailureReason;
 use crate::decide::usage::limits::UnusableReason;
+use crate::text::named_enum::named_enum;
 
-/// The reason a user or token cannot log in.
-///
-/// Variants are ordered from least to most severe. If the user has several tokens, the least severe reason is reported.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum DiagnosisReason {
-    /// No problem: the correct PIN and OTP will be accepted.
-    Ready,
-    /// Locked after too many wrong PINs or OTPs.
-    Locked,
-    /// The token has no phone number or address, or its providers refuse the number.
-    NoRecipient,
-    /// The usage limit has been reached.
-    UsedUp,
-    Expired,
-    NotYetValid,
-    Disabled,
-    /// The token may belong to a former holder of the user's ID, or forwards to one that may not be used.
-    Suspended,
-    /// The user has not yet confirmed enrollment by entering a code.
-    Unconfirmed,
-    /// The phone or security key was never paired.
-    Unpaired,
-    /// A policy or an application does not let the user log in with this token.
-    TokenForbidden,
-    /// The token is restricted to a different entry point.
-    OutOfScope,
-    /// The token's limits cannot be parsed, or its forward target no longer exists.
-    Corrupt,
-    NoToken,
-    /// A policy or an application does not let the user log in.
-    UserForbidden,
-    /// The given address is blocked for password spraying.
-    SourceBlocked,
-    Forwarded,
-    UnknownUser,
-    AmbiguousUser,
-    /// A resolver is unavailable, so the result may be incomplete.
-    ResolverUnavailable,
-    UserBlocked,
-    AccountDisabled,
-    /// The account is a guest, and the resolver leaves guests out.
-    GuestAccount,
-    AccountExpired,
-    /// The account is locked. This variant and the ones below apply only if logins require the directory password.
-    AccountLocked,
-    PasswordExpired,
-    PasswordMustChange,
-    /// The resolver's hash is unsupported, malformed or too expensive.
-    UnverifiablePassword,
-}
-
-macro_rules! reason_names {
-    ($($variant:ident = $name:literal,)*) => {
-        impl DiagnosisReason {
-            #[must_use]
-            pub const fn name(self) -> &'static str {
-                match self { $(Self::$variant => $name,)* }
-            }
-
-            #[must_use]
-            pub fn from_name(name: &str) -> Option<Self> {
-                match name { $($name => Some(Self::$variant),)* _ => None }
-            }
-        }
-    };
-}
-
-reason_names! {
-    Ready = "ready",
-    Locked = "locked",
-    NoRecipient = "no_recipient",
-    UsedUp = "used_up",
-    Expired = "expired",
-    NotYetValid = "not_yet_valid",
-    Disabled = "disabled",
-    Suspended = "suspended",
-    Unconfirmed = "unconfirmed",
-    Unpaired = "unconnected",
-    TokenForbidden = "token_forbidden",
-    OutOfScope = "out_of_scope",
-    Corrupt = "damaged",
-    NoToken = "no_token",
-    UserForbidden = "user_forbidden",
-    SourceBlocked = "source_blocked",
-    Forwarded = "forwarded",
-    UnknownUser = "unknown_user",
-    AmbiguousUser = "ambiguous_user",
-    ResolverUnavailable = "silent_store",
-    UserBlocked = "user_blocked",
-    AccountDisabled = "account_disabled",
-    GuestAccount = "guest_account",
-    AccountExpired = "account_expired",
-    AccountLocked = "account_locked",
-    PasswordExpired = "password_expired",
-    PasswordMustChange = "password_must_change",
-    UnverifiablePassword = "unverifiable_password",
+named_enum! {
+    /// The reason a user or token cannot log in.
+    ///
+    /// Variants are ordered from least to most severe. If the user has several tokens, the least severe reason is reported.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum DiagnosisReason {
+        /// No problem: the correct PIN and OTP will be accepted.
+        Ready = "ready",
+        /// Locked after too many wrong PINs or OTPs.
+        Locked = "locked",
+        /// The token has no phone number or address, or its providers refuse the number.
+        NoRecipient = "no_recipient",
+        /// The usage limit has been reached.
+        UsedUp = "used_up",
+        Expired = "expired",
+        NotYetValid = "not_yet_valid",
+        Disabled = "disabled",
+        /// The token may belong to a former holder of the user's ID, or forwards to one that may not be used.
+        Suspended = "suspended",
+        /// The user has not yet confirmed enrollment by entering a code.
+        Unconfirmed = "unconfirmed",
+        /// The phone or security key was never paired.
+        Unpaired = "unconnected",
+        /// A policy or an application does not let the user log in with this token.
+        TokenForbidden = "token_forbidden",
+        /// The token is restricted to a different entry point.
+        OutOfScope = "out_of_scope",
+        /// The token's limits cannot be parsed, or its forward target no longer exists.
+        Corrupt = "damaged",
+        NoToken = "no_token",
+        /// A policy or an application does not let the user log in.
+        UserForbidden = "user_forbidden",
+        /// The given address is blocked for password spraying.
+        SourceBlocked = "source_blocked",
+        Forwarded = "forwarded",
+        UnknownUser = "unknown_user",
+        AmbiguousUser = "ambiguous_user",
+        /// A resolver is unavailable, so the result may be incomplete.
+        ResolverUnavailable = "silent_store",
+        UserBlocked = "user_blocked",
+        AccountDisabled = "account_disabled",
+        /// The account is a guest, and the resolver leaves guests out.
+        GuestAccount = "guest_account",
+        AccountExpired = "account_expired",
+        /// The account is locked. This variant and the ones below apply only if logins require the directory password.
+        AccountLocked = "account_locked",
+        PasswordExpired = "password_expired",
+        PasswordMustChange = "password_must_change",
+        /// The resolver's hash is unsupported, malformed or too expensive.
+        UnverifiablePassword = "unverifiable_password",
+    }
 }
 
 impl From<UnusableReason> for DiagnosisReason {
@@ -115,6 +71,11 @@ impl From<UnusableReason> for DiagnosisReason {
 }
 
 impl DiagnosisReason {
+    #[must_use]
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|reason| reason.name() == name)
+    }
+
     /// Returns `None` where the state of the user's tokens says more.
     #[expect(clippy::wildcard_enum_match_arm, reason = "most failures need a wrong credential")]
     pub(super) const fn for_failure(reason: FailureReason) -> Option<Self> {

@@ -2,73 +2,36 @@
 
 use std::sync::Arc;
 
-use super::{Client, DryRun, Outcome};
+use super::{Client, DryRun, Outcome, Report};
 use crate::configuration::Configuration;
 use crate::configuration::application::Application;
-use crate::context::{Context, Request};
+use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, realms_of};
-use crate::decide::rights::{granted_realms, user_access_denied};
-use crate::decide::tokens::passkey_standing;
+use crate::decide::rights::granted_realms;
 use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::admin;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
 use crate::policy::condition::client::RequestClient;
 use crate::policy::{Policy, Scope};
-use crate::record::ApplicationKind;
 use crate::user::{ApplicationName, PolicyName, RealmName};
 
-/// Evaluates a user's login at each application in the realms that the user is in and the caller may see.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct UserApplications {
-    pub user: UserParams,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ApplicationAccess {
-    pub name: ApplicationName,
-    pub kind: ApplicationKind,
-    pub realm: RealmName,
-    pub outcome: Outcome,
-    pub accepts_passkey_alone: bool,
-}
-
-impl Request for UserApplications {
-    type Reply = Vec<ApplicationAccess>;
-    const NEEDS_READ_BARRIER: bool = true;
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let granted = granted_realms(cx, &[])?;
-        let resolution = identify_user(cx, &self.user)?;
-        if !granted.covers_user(cx, &self.user, &resolution) {
-            return Err(user_access_denied(&admin::SHOW, &self.user));
-        }
-        let user =
-            resolution.into_known_user()?.ok_or_else(|| Refusal::UnknownUser(self.user.user.clone()))?;
-        let found = visible_applications(cx, &user)?;
-        cx.audit.success = true;
-        Ok(found)
-    }
-}
-
-/// Like [`applications_of`], for the realms that the calling administrator may see.
+/// Returns the outcome at each of the user's applications, in the realms that the calling administrator may see.
 pub(crate) fn visible_applications(
     cx: &mut Context<'_>,
     user: &KnownUser,
-) -> Result<Vec<ApplicationAccess>, Stop> {
-    let mut found = Vec::new();
-    for access in applications_of(cx, user)? {
-        if may_see_realm(cx, &access.realm)? {
-            found.push(access);
+) -> Result<Vec<(ApplicationName, Outcome)>, Stop> {
+    let mut visible = Vec::new();
+    for application in applications_of(cx, user) {
+        if may_see_realm(cx, &application.record.realm)? {
+            visible.push(application);
         }
     }
     // A diagnosis follows LinOTP's rules anyway, so these applications only complete a list of others.
-    if !found.is_empty() && may_see_realm(cx, &user.realm)? {
-        for application in cx.view.configuration().all_applications().filter(|one| one.record.is_linotp()) {
-            found.push(access_at(cx, application, user)?);
-        }
+    if !visible.is_empty() && may_see_realm(cx, &user.realm)? {
+        visible
+            .extend(cx.view.configuration().all_applications().filter(|one| one.record.is_linotp()).cloned());
     }
-    Ok(found)
+    visible.iter().map(|one| Ok((one.name.clone(), report_at(cx, one, user)?.outcome))).collect()
 }
 
 /// An outcome reveals the state of tokens, so it needs a permission on those of the realm.
@@ -92,7 +55,7 @@ pub(crate) fn logins_to_test(
     if client == RequestClient::default()
         && let UserResolution::Known(user) = identify_user(cx, user)?
     {
-        logins.extend(in_realms_of(cx, &user).iter().map(|application| login_at(application, &user)));
+        logins.extend(applications_of(cx, &user).iter().map(|application| login_at(application, &user)));
     }
     logins.push(DryRun {
         user: user.clone(),
@@ -102,7 +65,8 @@ pub(crate) fn logins_to_test(
     Ok(logins)
 }
 
-fn in_realms_of(cx: &mut Context<'_>, user: &KnownUser) -> Vec<Arc<Application>> {
+/// Returns the applications whose realm includes the user, ordered by name.
+pub(crate) fn applications_of(cx: &mut Context<'_>, user: &KnownUser) -> Vec<Arc<Application>> {
     let realms: Vec<RealmName> = user.owners().flat_map(|owner| realms_of(cx, owner)).collect();
     let configuration = cx.view.configuration();
     configuration.applications.values().filter(|one| realms.contains(&one.record.realm)).cloned().collect()
@@ -114,30 +78,15 @@ fn login_at(application: &Application, user: &KnownUser) -> DryRun {
     DryRun { user, client: application.name.clone().into(), method: None }
 }
 
-/// Evaluates the user's login at each application whose realm includes them, ordered by name. Checks no permission.
-pub(crate) fn applications_of(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-) -> Result<Vec<ApplicationAccess>, Stop> {
-    in_realms_of(cx, user).iter().map(|application| access_at(cx, application, user)).collect()
-}
-
-fn access_at(
+/// Evaluates the user's login at one application. Checks no permission.
+pub(crate) fn report_at(
     cx: &mut Context<'_>,
     application: &Application,
     user: &KnownUser,
-) -> Result<ApplicationAccess, Stop> {
-    let (name, record) = (application.name.clone(), &application.record);
+) -> Result<Report, Stop> {
     let login = login_at(application, user);
     let report = login.run(cx)?;
-    let mut accepts_passkey_alone = false;
-    for (serial, outcome) in report.tokens.iter().filter(|_| application.oidc().is_some()) {
-        accepts_passkey_alone |=
-            matches!(outcome, Outcome::Accepted(_)) && passkey_standing::works_alone(cx, user, serial)?;
-    }
-    let outcome = login.check_without_password(cx, report)?.outcome;
-    let realm = if record.is_linotp() { &user.realm } else { &record.realm }.clone();
-    Ok(ApplicationAccess { name, kind: record.kind, realm, outcome, accepts_passkey_alone })
+    login.check_without_password(cx, report)
 }
 
 /// How a policy limits an application.

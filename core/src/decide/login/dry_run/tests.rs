@@ -3,14 +3,14 @@
 use proptest::prelude::*;
 use proptest::sample::select;
 
-use super::overview::{Narrowing, UserApplications, narrowing_policies};
+use super::overview::{Narrowing, narrowing_policies};
 use super::*;
 use crate::audit::search::Filter;
 use crate::audit::source::SourceNote;
 use crate::configuration::application::hash_key;
 use crate::context::Request;
 use crate::decide::fixtures::{add_policy, as_root, draft_policy};
-use crate::decide::login::diagnosis::{Diagnose, DiagnoseApplications, DiagnosisReason};
+use crate::decide::login::diagnosis::{Diagnose, DiagnosisReason};
 use crate::decide::login::radius::RadiusLogin;
 use crate::decide::login::validate::Check;
 use crate::decide::system::applications::SetApplication;
@@ -296,8 +296,8 @@ fn each_action_alone_is_predicted() {
 }
 
 fn outcomes(state: &mut TestState, user: &str) -> Vec<Outcome> {
-    let found = state.run(&UserApplications { user: UserParams::login(user) }).unwrap();
-    found.into_iter().map(|access| access.outcome).collect()
+    let found = state.run(&Diagnose { user: UserParams::login(user), ..Diagnose::default() }).unwrap();
+    found.applications.into_iter().map(|(_, outcome)| outcome).collect()
 }
 
 #[test]
@@ -344,9 +344,16 @@ fn the_overview_covers_only_the_callers_realms() {
     assert!(matches!(state.run(&why("web")), Err(Refusal::NotAllowed(_))));
 }
 
-fn why(application: &str) -> DiagnoseApplications {
-    let login = Diagnose { user: UserParams::login("alice"), client: None };
-    DiagnoseApplications { login, application: Some(application.into()) }
+#[test]
+fn applications_are_listed_although_setrealm_leads_to_a_realm_without_the_user() {
+    let mut state = site([(true, true); 3]).without_callers();
+    add_policy(&mut state, "p", "authorization", "setrealm=lab", "corp");
+    let found = state.run(&Diagnose { user: UserParams::login("alice"), ..Diagnose::default() }).unwrap();
+    assert_eq!((found.reason, found.applications.len()), (DiagnosisReason::UnknownUser, 2));
+}
+
+fn why(application: &str) -> Diagnose {
+    Diagnose { user: UserParams::login("alice"), client: None, application: Some(application.into()) }
 }
 
 #[test]
@@ -354,15 +361,18 @@ fn why_follows_the_application() {
     let mut state = site([(true, true); 3]);
     edit(&mut state, "vpn", |record| record.groups = vec![group("ops")]);
     edit(&mut state, "web", |record| record.methods = Some(vec![TokenType::Totp]));
-    assert_eq!(state.run(&why("vpn")).unwrap().failure, Some(FailureReason::NotInGroup));
-    let tokens = state.run(&why("web")).unwrap().diagnosis.tokens;
+    assert_eq!(
+        state.run(&why("vpn")).unwrap().outcome,
+        Outcome::Rejected(Rejection::Reason(FailureReason::NotInGroup))
+    );
+    let tokens = state.run(&why("web")).unwrap().tokens;
     assert_eq!(
         [tokens[0].reason, tokens[1].reason],
         [DiagnosisReason::TokenForbidden, DiagnosisReason::Ready]
     );
     assert!(matches!(state.run(&why("mail")), Err(Refusal::NotFound(_))));
     state.unavailable_resolvers.insert(TestState::spec("staff"));
-    assert_eq!(Access::from(&state.run(&why("web")).unwrap().outcomes[0].1), Access::Unknown);
+    assert_eq!(Access::from(&state.run(&why("web")).unwrap().applications[0].1), Access::Unknown);
 }
 
 #[test]
@@ -402,8 +412,8 @@ fn why_needs_a_connection_and_shows_only_the_applications_logins() {
     let mut state = site([(true, true); 3]);
     edit(&mut state, "vpn", |record| record.connection.radius_clients.clear());
     let found = state.run(&why("vpn")).unwrap();
-    assert_eq!(Access::from(&found.outcomes[0].1), Access::Rejected);
-    assert_eq!(found.diagnosis.reason, DiagnosisReason::UserForbidden);
+    assert_eq!(Access::from(&found.applications[0].1), Access::Rejected);
+    assert_eq!(found.reason, DiagnosisReason::UserForbidden);
     let at_vpn = SourceNote::application_filter("vpn");
-    assert!(matches!(found.diagnosis.logins, Some(Filter::All(filters)) if filters.contains(&at_vpn)));
+    assert!(matches!(found.logins, Some(Filter::All(filters)) if filters.contains(&at_vpn)));
 }

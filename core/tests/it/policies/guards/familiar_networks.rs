@@ -36,7 +36,13 @@ impl Site {
     }
 
     pub(super) fn why(&mut self, user: &str, client: &str) -> Diagnosis {
-        self.state.run(&Diagnose { user: UserParams::login(user), client: Some(client.to_owned()) }).unwrap()
+        self.state
+            .run(&Diagnose {
+                user: UserParams::login(user),
+                client: Some(client.to_owned()),
+                application: None,
+            })
+            .unwrap()
     }
 
     fn guess_from(&mut self, station: &str, times: usize) {

@@ -18,7 +18,7 @@ use crate::policies::site::pin_and_otp;
 type Change = fn(&mut Site);
 
 pub(super) fn state_of(site: &mut Site, user: &str) -> PersonState {
-    by_admin(site, &Diagnose { user: UserParams::login(user), client: None }).person.unwrap().state()
+    by_admin(site, &Diagnose { user: UserParams::login(user), ..Diagnose::default() }).person.unwrap().state()
 }
 
 fn grant_grace(site: &mut Site, realm: &str) {
@@ -58,8 +58,9 @@ fn linked_accounts_are_shown_with_their_reason() {
     let mut site = old_site(false);
     switch(&mut site, "office", "new");
     for (user, matched) in [("anna@vpn", Match::SameId), ("anna@office", Match::Organization)] {
-        let person =
-            by_admin(&mut site, &Diagnose { user: UserParams::login(user), client: None }).person.unwrap();
+        let person = by_admin(&mut site, &Diagnose { user: UserParams::login(user), ..Diagnose::default() })
+            .person
+            .unwrap();
         assert_eq!(person.accounts, [(site.state.token("A1").owner.clone().unwrap(), matched)]);
         assert_eq!((person.state(), person.resolver), (PersonState::Enrolled, Some("old".into())));
     }

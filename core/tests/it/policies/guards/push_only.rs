@@ -1,7 +1,7 @@
 //! Only an approved push accepts a RADIUS request without a password.
 
 use tessera_core::audit::reason::FailureReason as Reason;
-use tessera_core::decide::login::diagnosis::{Diagnose, DiagnoseApplications};
+use tessera_core::decide::login::diagnosis::Diagnose;
 use tessera_core::decide::login::dry_run::{Outcome, Rejection};
 use tessera_core::decide::system::applications::TestApplication;
 use tessera_core::record::{ApplicationKind, FirstFactor, TokenType};
@@ -119,8 +119,8 @@ fn desktop_site() -> Site {
 
 fn why(site: &mut Site, user: &str) -> Outcome {
     let [named, listed] = [Some("vpn".into()), None].map(|application| {
-        let login = Diagnose { user: UserParams::login(user), client: None };
-        site.state.run(&DiagnoseApplications { login, application }).unwrap().outcomes.remove(0).1
+        let login = Diagnose { user: UserParams::login(user), client: None, application };
+        site.state.run(&login).unwrap().applications.remove(0).1
     });
     assert_eq!(named, listed);
     named

@@ -1,8 +1,10 @@
 use super::*;
 use crate::audit::reason::FailureReason;
 use crate::decide::directory::user::UserParams;
-use crate::decide::login::dry_run::overview::UserApplications;
+use crate::decide::directory::user::identify_user;
+use crate::decide::login::diagnosis::Diagnose;
 use crate::decide::login::dry_run::{Acceptance, Outcome, Rejection};
+use crate::decide::selfservice::instructions::instructions;
 use crate::decide::system::doctor::{CheckConfiguration, Finding, issuer};
 use crate::decide::system::settings::{DelConfig, SetConfig};
 use crate::decide::tokens::passkey_standing::{PASSWORD_SHOWN_KEY, Standing};
@@ -25,6 +27,18 @@ fn wiki() -> SetApplication {
 
 fn public(is_public: bool) -> SetApplication {
     SetApplication { oidc: OidcChange { is_public: Some(is_public), ..wiki().oidc }, ..wiki() }
+}
+
+/// What the portal tells alice about her first application.
+struct AlicesInstructions;
+
+impl Request for AlicesInstructions {
+    type Reply = Outcome;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Outcome, Stop> {
+        let user = identify_user(cx, &UserParams::login("alice"))?.into_known_user()?.unwrap();
+        Ok(instructions(cx, &user)?.remove(0).1)
+    }
 }
 
 #[test]
@@ -121,7 +135,12 @@ fn a_passkey_is_promised_only_in_its_domain_and_outlasts_the_password() {
         token.info.insert(PASSWORD_SHOWN_KEY.into(), InfoValue::Integer(Standing::User as i64));
     });
     let outcome = |state: &mut TestState| {
-        state.run(&UserApplications { user: UserParams::login("alice") }).unwrap().remove(0).outcome
+        state
+            .run(&Diagnose { user: UserParams::login("alice"), ..Diagnose::default() })
+            .unwrap()
+            .applications
+            .remove(0)
+            .1
     };
     let accepted = |first_factor| {
         Outcome::Accepted(Acceptance {
@@ -132,9 +151,7 @@ fn a_passkey_is_promised_only_in_its_domain_and_outlasts_the_password() {
         })
     };
     assert_eq!(outcome(&mut state), accepted(Some(FirstFactor::Password)));
-    assert!(
-        state.run(&UserApplications { user: UserParams::login("alice") }).unwrap()[0].accepts_passkey_alone
-    );
+    assert_eq!(state.run(&AlicesInstructions), Ok(accepted(None)));
     Arc::make_mut(&mut state.directory[0].entry).account.restriction =
         Some(AccountRestriction::PasswordExpired);
     assert_eq!(outcome(&mut state), accepted(None));
@@ -160,12 +177,12 @@ fn a_code_that_another_server_checks_cannot_be_tested_and_still_needs_the_passwo
             TestApplication { name: "wiki".into(), user: "alice".into(), pass: "123456".into(), state: None };
         assert_fails(state.run(&test), "cannot tell");
 
-        let why = UserApplications { user: UserParams::login("alice") };
-        assert_eq!(state.run(&why).unwrap()[0].outcome, Outcome::Forwarded);
+        let why = Diagnose { user: UserParams::login("alice"), ..Diagnose::default() };
+        assert_eq!(state.run(&why).unwrap().applications[0].1, Outcome::Forwarded);
         let expired = AccountRestriction::PasswordExpired;
         Arc::make_mut(&mut state.directory[0].entry).account.restriction = Some(expired);
         assert_eq!(
-            state.run(&why).unwrap()[0].outcome,
+            state.run(&why).unwrap().applications[0].1,
             Outcome::Rejected(Rejection::Reason(expired.reason()))
         );
     }
