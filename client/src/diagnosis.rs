@@ -29,6 +29,41 @@ pub struct Diagnosis {
     pub tokens: Vec<DiagnosedToken>,
     /// The last login, if there was one and the caller may see the audit log.
     pub last_login: Option<LastLogin>,
+    /// The reason code that the audit log would show for the rejection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
+    /// The application that the diagnosis is about.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub application: Option<String>,
+    /// The login at that application, or else at each one in the user's realms.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub applications: Vec<ExpectedLogin>,
+    /// Why the directory rejects the user's password.
+    pub password_problem: Option<String>,
+    /// True if the user still needs a second factor because of a token that they no longer have here.
+    pub former_factor: bool,
+    /// The networks from which the user has logged in with a second factor.
+    pub familiar_networks: Vec<String>,
+    /// The tokens that have failures from other networks.
+    pub unfamiliar_failures: Vec<UnfamiliarFailures>,
+    /// The other fields of the reply, such as `person`, as the API reference describes them.
+    #[serde(flatten)]
+    pub details: Value,
+}
+
+/// A token's failed logins from unfamiliar networks.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnfamiliarFailures {
+    /// The token's serial number.
+    pub serial: String,
+    /// All failed attempts, including those during a lock.
+    pub attempts: u64,
+    /// The attempts whose credential was checked.
+    pub checked: u32,
+    /// Whether the token is locked for unfamiliar networks.
+    pub locked: bool,
+    /// When that lock ends (ISO 8601, UTC).
+    pub locked_until: Option<String>,
 }
 
 /// One of the user's tokens, and whether it can be used.
@@ -78,7 +113,7 @@ pub struct LastLogin {
 }
 
 /// What a login with correct credentials would lead to.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ExpectedLogin {
     /// `None` for a client that belongs to no application.
@@ -87,6 +122,10 @@ pub struct ExpectedLogin {
     pub result: String,
     /// The reason code that the audit log would show.
     pub reason: Option<String>,
+    /// `password`, `pin` or `application`.
+    pub first_factor: Option<String>,
+    /// The types of the accepted tokens.
+    pub methods: Vec<String>,
     /// The fewest factors with which the user is accepted.
     pub factors: Option<u8>,
     /// The outcome in English.
@@ -95,15 +134,15 @@ pub struct ExpectedLogin {
 
 impl Client {
     /// Diagnoses why a user cannot log in (`/admin/why`, Tessera only). `client` is the user's source
-    /// address, for policies that depend on it. The reply contains a [`Diagnosis`] and further findings.
+    /// address, for policies that depend on it.
     pub async fn why(
         &self,
         user: &UserRef,
         client: Option<&str>,
         application: Option<&str>,
-    ) -> Result<Value, ClientError> {
+    ) -> Result<Diagnosis, ClientError> {
         let parameters =
             [user.parameters(), present(&[("client", client), ("application", application)])].concat();
-        Ok(self.get("/admin/why", &parameters).await?.value)
+        self.get("/admin/why", &parameters).await?.into_value()
     }
 }

@@ -93,7 +93,7 @@ pub use client::{Client, Method};
 pub use cluster::{ClusterStatus, NodeHealth, NodeStatus};
 pub use cluster_keys::KeySwitch;
 pub use config_history::{ConfigChangeOptions, RollbackTarget};
-pub use diagnosis::{DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin};
+pub use diagnosis::{DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, UnfamiliarFailures};
 pub use doctor::{DoctorReport, Finding, Severity};
 pub use error::ClientError;
 pub use error_kind::ErrorKind;

@@ -1,10 +1,8 @@
 //! `tessera why`: explain why a user cannot log in.
 
-use anyhow::Context as _;
 use clap::Args;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tessera_client::{Client, Diagnosis, ExpectedLogin, LastLogin, UserRef};
+use tessera_client::{Client, Diagnosis, ExpectedLogin, LastLogin, UnfamiliarFailures, UserRef};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::login::diagnosis::DiagnosisReason as Reason;
@@ -32,161 +30,117 @@ pub(crate) struct WhyArgs {
     app: Option<String>,
 }
 
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Applications {
-    /// The one that the diagnosis is about.
-    application: Option<String>,
-    applications: Vec<ExpectedLogin>,
-    failure: Option<String>,
-}
-
-impl Applications {
-    /// Returns the summary, followed by a line for each application.
-    fn lines(&self, diagnosis: &Diagnosis) -> Vec<String> {
-        let is_forbidden = matches!(
-            Reason::from_name(&diagnosis.reason),
-            Some(Reason::UserForbidden | Reason::TokenForbidden)
-        );
-        let is_ready = diagnosis.reason == Reason::Ready.name();
-        let user = &diagnosis.user;
-        let failure = self.failure.as_deref().and_then(FailureReason::from_code).filter(|failure| {
-            diagnosis.reason == Reason::UserForbidden.name() && *failure != FailureReason::ClientNotAuthorized
-        });
-        let exemption = describe_tokenless_login(diagnosis).filter(|_| self.failure.is_none());
-        let is_admitted = is_ready || exemption.is_some();
-        let overall = exemption.unwrap_or_else(|| summary(diagnosis));
-        let is_contradicted =
-            self.applications.iter().any(|login| (login.result == "accepted") != is_admitted);
-        let mut remark = None;
-        let first = match (&self.application, self.applications.first().map(|login| login.result.as_str())) {
-            (Some(name), Some("unknown")) => format!("whether {user} can log in to {name} is unknown"),
-            (Some(name), Some("accepted")) if !is_ready => format!("{user} can log in to {name}"),
-            _ if self.failure.as_deref() == Some(FailureReason::TooManyPushes.code()) => {
-                format!(
-                    "{user} cannot log in: too many unanswered pushes; wait 15 minutes or run `tessera token reset`"
-                )
-            }
-            (Some(name), _) if is_forbidden => format!("{user} cannot log in to {name}"),
-            (None, _) if failure.is_some() => {
-                format!("{user} cannot log in: {}", failure.map_or("", FailureReason::code).replace('_', " "))
-            }
-            (None, Some(_)) if is_contradicted => {
-                remark = Some(format!("apart from the rules of applications, {overall}"));
-                self.access(user)
-            }
-            _ => overall,
-        };
-        let line = |login: &ExpectedLogin| {
-            format!("application {}: {}", login.application.as_deref().unwrap_or_default(), login.message)
-        };
-        std::iter::once(first).chain(self.applications.iter().map(line)).chain(remark).collect()
-    }
-
-    fn access(&self, user: &str) -> String {
-        let with_result =
-            |result: &'static str| self.applications.iter().filter(move |login| login.result == result);
-        let names: Vec<_> =
-            with_result("accepted").filter_map(|login| login.application.as_deref()).collect();
-        if !names.is_empty() {
-            format!("{user} can log in to {}", names.join(", "))
-        } else if with_result("rejected").count() == self.applications.len() {
-            format!("{user} cannot log in to any application")
-        } else {
-            format!("whether {user} can log in to an application is unknown")
-        }
-    }
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Networks {
-    familiar_networks: Vec<String>,
-    unfamiliar_failures: Vec<UnfamiliarFailures>,
-}
-
-#[derive(Deserialize, Serialize)]
-struct UnfamiliarFailures {
-    serial: String,
-    attempts: u64,
-    checked: u32,
-    locked: bool,
-    locked_until: Option<String>,
-}
-
-impl UnfamiliarFailures {
-    fn describe(&self) -> String {
-        let count = format!("failed attempts on {} from other networks: {}", self.serial, self.attempts);
-        if !self.locked {
-            return count;
-        }
-        let until = self.locked_until.as_deref().map(|end| format!(" until {} UTC", format_seconds(end)));
-        format!("{count}; it is locked there{}; `tessera token reset` unlocks it", until.unwrap_or_default())
-    }
-}
-
 impl WhyArgs {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let user = UserRef { realm: self.realm, ..UserRef::new(self.owner) };
         let reply = client.why(&user, self.client.as_deref(), self.app.as_deref()).await;
-        let result = &reply.inspect_err(super::audit::note_if_unavailable)?;
-        let diagnosis = Diagnosis::deserialize(result).context("invalid reply to /admin/why")?;
-        let password_problem = result.get("password_problem").and_then(Value::as_str);
-        let networks = Networks::deserialize(result).context("invalid reply to /admin/why")?;
-        let applications = Applications::deserialize(result).context("invalid reply to /admin/why")?;
-        let has_former_factor = result.get("former_factor").is_some();
-        let unknown = result.get("last_login_unknown");
+        let diagnosis = reply.inspect_err(super::audit::note_if_unavailable)?;
         match format {
-            Format::Json => {
-                let mut value = json!(diagnosis);
-                output::add_field(&mut value, "password_problem", password_problem);
-                output::add_field(&mut value, "familiar_networks", &networks.familiar_networks);
-                output::add_field(&mut value, "unfamiliar_failures", &networks.unfamiliar_failures);
-                output::add_field(&mut value, "former_factor", has_former_factor);
-                for name in [
-                    "last_login_unknown",
-                    "linked_resolver",
-                    "person",
-                    "status",
-                    "hash_problem",
-                    "recipient_problems",
-                    "failure",
-                    "application",
-                    "applications",
-                ] {
-                    if let Some(field) = result.get(name) {
-                        output::add_field(&mut value, name, field);
-                    }
-                }
-                output::json(&value)?;
-            }
-            Format::Text => {
-                applications.lines(&diagnosis).iter().for_each(|line| output::line(line));
-                person::lines(result)
-                    .iter()
-                    .for_each(|(label, text)| output::line(&format!("{label}: {text}")));
-                print_problems(result);
-                print(&diagnosis, password_problem, &networks, applications.application.is_some());
-                if let Some(cause) = unknown.and_then(|unknown| unknown.get("message")?.as_str()) {
-                    output::line(&format!("the last login is unknown: {cause}"));
-                }
-                if has_former_factor {
-                    print_former_factor(result.get("linked_resolver").and_then(Value::as_str));
-                }
-            }
+            Format::Json => output::json(&json!(diagnosis))?,
+            Format::Text => print(&diagnosis),
         }
         Ok(())
     }
 }
 
-fn print_problems(result: &Value) {
-    if let Some(problem) = result.get("hash_problem").and_then(Value::as_str) {
+fn print(diagnosis: &Diagnosis) {
+    let detail = |path: &str| diagnosis.details.pointer(path).and_then(Value::as_str);
+    headlines(diagnosis).iter().for_each(|line| output::line(line));
+    for (label, text) in person::lines(&diagnosis.details) {
+        output::line(&format!("{label}: {text}"));
+    }
+    if let Some(problem) = detail("/hash_problem") {
         output::line(&format!("password logins, including the portal, will fail: {problem}"));
     }
-    for (serial, problem) in result.get("recipient_problems").and_then(Value::as_object).into_iter().flatten()
+    for (serial, problem) in
+        diagnosis.details.get("recipient_problems").and_then(Value::as_object).into_iter().flatten()
     {
         output::line(&format!("cannot send the OTP of {serial}: {}", problem.as_str().unwrap_or_default()));
     }
+    let unreported = diagnosis.password_problem.as_deref().filter(|problem| *problem != diagnosis.reason);
+    if let Some(problem) = unreported.and_then(FailureReason::from_code) {
+        output::line(&format!("{}, so password logins, including the portal, will fail", problem.sentence()));
+    }
+    if !diagnosis.rules.is_empty() {
+        output::line(&format!("rules for logins without a token: {}", diagnosis.rules.join(", ")));
+    }
+    if let Some(login) = &diagnosis.last_login {
+        output::line(&describe_last_login(login));
+    }
+    if !diagnosis.familiar_networks.is_empty() {
+        output::line(&format!("familiar networks: {}", diagnosis.familiar_networks.join(", ")));
+    }
+    for failures in &diagnosis.unfamiliar_failures {
+        output::line(&describe_failures(failures));
+    }
+    if !diagnosis.tokens.is_empty() {
+        print_tokens(diagnosis);
+    }
+    if let Some(cause) = detail("/last_login_unknown/message") {
+        output::line(&format!("the last login is unknown: {cause}"));
+    }
+    if diagnosis.former_factor {
+        print_former_factor(detail("/linked_resolver"));
+    }
+}
+
+/// Returns the summary, followed by a line for each application.
+fn headlines(diagnosis: &Diagnosis) -> Vec<String> {
+    let is_forbidden =
+        matches!(Reason::from_name(&diagnosis.reason), Some(Reason::UserForbidden | Reason::TokenForbidden));
+    let is_ready = diagnosis.reason == Reason::Ready.name();
+    let Diagnosis { user, applications, .. } = diagnosis;
+    let failure = diagnosis.failure.as_deref().and_then(FailureReason::from_code).filter(|failure| {
+        diagnosis.reason == Reason::UserForbidden.name() && *failure != FailureReason::ClientNotAuthorized
+    });
+    let exemption = describe_tokenless_login(diagnosis).filter(|_| diagnosis.failure.is_none());
+    let is_admitted = is_ready || exemption.is_some();
+    let overall = exemption.unwrap_or_else(|| summary(diagnosis));
+    let is_contradicted = applications.iter().any(|login| (login.result == "accepted") != is_admitted);
+    let mut remark = None;
+    let first = match (&diagnosis.application, applications.first().map(|login| login.result.as_str())) {
+        (Some(name), Some("unknown")) => format!("whether {user} can log in to {name} is unknown"),
+        (Some(name), Some("accepted")) if !is_ready => format!("{user} can log in to {name}"),
+        _ if diagnosis.failure.as_deref() == Some(FailureReason::TooManyPushes.code()) => {
+            format!(
+                "{user} cannot log in: too many unanswered pushes; wait 15 minutes or run `tessera token reset`"
+            )
+        }
+        (Some(name), _) if is_forbidden => format!("{user} cannot log in to {name}"),
+        (None, _) if failure.is_some() => {
+            format!("{user} cannot log in: {}", failure.map_or("", FailureReason::code).replace('_', " "))
+        }
+        (None, Some(_)) if is_contradicted => {
+            remark = Some(format!("apart from the rules of applications, {overall}"));
+            access(diagnosis)
+        }
+        _ => overall,
+    };
+    let line = |login: &ExpectedLogin| {
+        format!("application {}: {}", login.application.as_deref().unwrap_or_default(), login.message)
+    };
+    std::iter::once(first).chain(applications.iter().map(line)).chain(remark).collect()
+}
+
+fn access(Diagnosis { user, applications, .. }: &Diagnosis) -> String {
+    let with_result = |result: &'static str| applications.iter().filter(move |login| login.result == result);
+    let names: Vec<_> = with_result("accepted").filter_map(|login| login.application.as_deref()).collect();
+    if !names.is_empty() {
+        format!("{user} can log in to {}", names.join(", "))
+    } else if with_result("rejected").count() == applications.len() {
+        format!("{user} cannot log in to any application")
+    } else {
+        format!("whether {user} can log in to an application is unknown")
+    }
+}
+
+fn describe_failures(failures: &UnfamiliarFailures) -> String {
+    let count = format!("failed attempts on {} from other networks: {}", failures.serial, failures.attempts);
+    if !failures.locked {
+        return count;
+    }
+    let until = failures.locked_until.as_deref().map(|end| format!(" until {} UTC", format_seconds(end)));
+    format!("{count}; it is locked there{}; `tessera token reset` unlocks it", until.unwrap_or_default())
 }
 
 fn print_former_factor(linked_resolver: Option<&str>) {
@@ -203,33 +157,9 @@ fn print_former_factor(linked_resolver: Option<&str>) {
     }
 }
 
-fn print(
-    diagnosis: &Diagnosis,
-    password_problem: Option<&str>,
-    networks: &Networks,
-    is_at_application: bool,
-) {
-    let unreported = password_problem.filter(|problem| *problem != diagnosis.reason);
-    if let Some(problem) = unreported.and_then(FailureReason::from_code) {
-        output::line(&format!("{}, so password logins, including the portal, will fail", problem.sentence()));
-    }
-    if !diagnosis.rules.is_empty() {
-        output::line(&format!("rules for logins without a token: {}", diagnosis.rules.join(", ")));
-    }
-    if let Some(login) = &diagnosis.last_login {
-        output::line(&describe_last_login(login));
-    }
-    if !networks.familiar_networks.is_empty() {
-        output::line(&format!("familiar networks: {}", networks.familiar_networks.join(", ")));
-    }
-    for failures in &networks.unfamiliar_failures {
-        output::line(&failures.describe());
-    }
-    if diagnosis.tokens.is_empty() {
-        return;
-    }
+fn print_tokens(diagnosis: &Diagnosis) {
     let rows = diagnosis.tokens.iter().map(|token| {
-        let is_excluded = is_at_application && token.reason == Reason::TokenForbidden.name();
+        let is_excluded = diagnosis.application.is_some() && token.reason == Reason::TokenForbidden.name();
         let mut state = if is_excluded { "not allowed here" } else { token_state(&token.reason) }.to_owned();
         if token.reason == Reason::Locked.name() && !token.locked_until.is_empty() {
             state = format!("{state} until {} UTC", format_seconds(&token.locked_until));

@@ -7,7 +7,7 @@ use std::io::IsTerminal as _;
 use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{
-    Client, ClientError, ShowRequest, TokenAction, TokenRow, TokenSelector, UserChange, UserRef,
+    Client, ClientError, Diagnosis, ShowRequest, TokenAction, TokenRow, TokenSelector, UserChange, UserRef,
 };
 
 use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
@@ -291,7 +291,7 @@ const fn describe(change: UserChange) -> &'static str {
 }
 
 /// Returns `None` if the server cannot tell, as LinOTP cannot.
-async fn diagnose(client: &Client, user: &UserRef) -> Option<Value> {
+async fn diagnose(client: &Client, user: &UserRef) -> Option<Diagnosis> {
     side_request::or_warn("check the user's login status", client.why(user, None, None).await)
 }
 
@@ -299,8 +299,7 @@ async fn diagnose(client: &Client, user: &UserRef) -> Option<Value> {
 async fn warn_if_exempt(client: &Client, user: &UserRef) {
     let Some(found) = diagnose(client, user).await else { return };
     // The rules alone do not tell, because an outage suspends them and the portal has its own.
-    let is_known = found.get("reason").is_some_and(|reason| reason != "unknown_user");
-    if (is_known && found.pointer("/tokens/0").is_none()) || found.pointer("/rules/0").is_some() {
+    if (found.reason != "unknown_user" && found.tokens.is_empty()) || !found.rules.is_empty() {
         output::note(
             "warning: the user has no enrolled token in this realm, so exemptions such as passthru may still apply; \
              to keep the user out, create a token for them and disable it",
@@ -310,7 +309,7 @@ async fn warn_if_exempt(client: &Client, user: &UserRef) {
 
 /// Warns if a removal has not reopened all of the user's exemptions.
 async fn warn_if_limited(client: &Client, user: &UserRef) {
-    if diagnose(client, user).await.is_some_and(|found| found.get("former_factor").is_some()) {
+    if diagnose(client, user).await.is_some_and(|found| found.former_factor) {
         output::note(
             "a former or linked token still limits the user's exemptions; it may belong to another realm or an \
              unavailable resolver, or need an administrator of all realms; see `tessera why`",

@@ -38,11 +38,12 @@ impl Show {
         fields.insert("tokens".to_owned(), tokens.into_iter().map(|token| token.serial).collect());
         if format == Format::Json {
             for name in ["status", "person"] {
-                fields.extend(diagnosis.get(name).map(|value| (name.to_owned(), value.clone())));
+                fields.extend(diagnosis.details.get(name).map(|value| (name.to_owned(), value.clone())));
             }
             return output::json(&fields);
         }
-        let state = person::lines(&diagnosis).into_iter().map(|(label, text)| vec![label.to_owned(), text]);
+        let state =
+            person::lines(&diagnosis.details).into_iter().map(|(label, text)| vec![label.to_owned(), text]);
         let rows = fields.into_iter().map(|(name, value)| vec![name, output::to_plain_text(&value)]);
         output::table(&["FIELD", "VALUE"], rows.chain(state));
         Ok(())

@@ -20,9 +20,9 @@ fn the_summary_does_not_contradict_the_applications() {
         ("user_forbidden", Some("vpn"), "unknown", "whether alice can log in to vpn is unknown"),
         ("no_token", Some("vpn"), "accepted", "alice can log in to vpn"),
     ] {
-        let reply = json!({ "application": application, "applications": [{ "application": "vpn", "result": result }] });
-        let diagnosis = Diagnosis { reason: reason.into(), user: "alice".into(), ..Diagnosis::default() };
-        let text = Applications::deserialize(reply).unwrap().lines(&diagnosis).concat();
+        let applications = json!([{ "application": "vpn", "result": result }]);
+        let reply = json!({ "reason": reason, "user": "alice", "application": application, "applications": applications });
+        let text = headlines(&serde_json::from_value(reply).unwrap()).concat();
         assert!(text.starts_with(expected), "{text}");
     }
 }
@@ -69,10 +69,28 @@ fn the_summary_names_the_rule_that_admits_a_user_without_a_token() {
             reason: reason.into(),
             user: "alice".into(),
             rules: vec!["autoassignment".into(), rule.into()],
+            failure: failure.map(str::to_owned),
             ..Diagnosis::default()
         };
-        let reply = Applications { failure: failure.map(str::to_owned), ..Applications::default() };
-        let text = reply.lines(&diagnosis).concat();
+        let text = headlines(&diagnosis).concat();
         assert!(text.starts_with(expected), "{text}");
     }
+}
+
+#[test]
+fn json_keeps_the_servers_fields_and_adds_the_empty_ones() {
+    let mut reply = json!({
+        "reason": "ready", "user": "alice", "realm": "office", "rules": [], "tokens": [], "last_login": null,
+        "status": "enrolled", "person": { "state": "enrolled", "accounts": [] },
+        "applications": [{
+            "application": "vpn", "result": "accepted", "reason": null, "first_factor": "pin", "methods": ["totp"],
+            "factors": 2, "message": "Can log in",
+        }],
+    });
+    let printed = json!(serde_json::from_value::<Diagnosis>(reply.clone()).unwrap());
+    reply["password_problem"] = Value::Null;
+    reply["former_factor"] = false.into();
+    reply["familiar_networks"] = json!([]);
+    reply["unfamiliar_failures"] = json!([]);
+    assert_eq!(printed, reply);
 }
