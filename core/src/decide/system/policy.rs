@@ -38,7 +38,7 @@ use crate::user::PolicyName;
 
 pub use conditional_update::{PolicyUpdateOutcome, UpdatePolicy};
 pub use effective::{EffectiveRule, GetEffectiveRules};
-pub use explain::{ExplainLogins, ExplainPolicy, PolicyExplanation};
+pub use explain::{ExplainPolicy, PolicyExplanation};
 pub use field_errors::{PolicyField, PolicyFieldError};
 pub use lost_rights::{LostRights, PreviewLostRights};
 pub use preview::{ActionEffect, LoginEffect, PolicyImpact, PolicyPreview, PreviewPolicy};
@@ -151,12 +151,8 @@ impl PolicyWriter {
         record: PolicyV1,
         enforce: bool,
     ) -> Result<(), Stop> {
-        validate_fields(name, &record)?;
-        let record = names::resolve_names(cx, name, record, false)?;
-        let record = normalize_policy(record)
-            .map_err(|error| Refusal::Invalid(text!(error_policy_name_error, name, error)))?;
+        let policy = compile(cx, name, record)?;
         let name = PolicyName::from(name);
-        let policy = Policy::compile(name.clone(), Arc::new(record));
         let was_system = self.get(&name).is_some_and(|existing| existing.scope == Some(Scope::System));
         if !enforce && (was_system || policy.scope == Some(Scope::System)) {
             self.check_lockout(&name, &policy, true)?;
@@ -215,6 +211,15 @@ impl PolicyWriter {
             }
         }
     }
+}
+
+/// Compiles a submitted policy as it would be stored. Its conditions and actions may still have errors.
+fn compile(cx: &mut Context<'_>, name: &str, record: PolicyV1) -> Result<Policy, Stop> {
+    validate_fields(name, &record)?;
+    let record = names::resolve_names(cx, name, record, false)?;
+    let record = normalize_policy(record)
+        .map_err(|error| Refusal::Invalid(text!(error_policy_name_error, name, error)))?;
+    Ok(Policy::compile(name.into(), Arc::new(record)))
 }
 
 /// Stored actions are not validated again, so that a policy with invalid ones can still be limited or disabled.

@@ -145,7 +145,7 @@ cases! {
         site.state.put(key, Record::Policy(Arc::new(old)));
         site.check("hans", "755224", false);
         let (scope, action) = (some_string("authentication"), some_string("otppin"));
-        let explained = site.state.run(&ExplainPolicy { scope, action, ..ExplainPolicy::default() }).unwrap();
+        let (explained, _) = site.state.run(&ExplainPolicy { scope, action, ..ExplainPolicy::default() }).unwrap();
         let Applicability::NeverMatches(reason) = &explained[0].applicability else { panic!("{explained:?}") };
         assert!(reason.contains("convert it to '* 20-23,0-6 * * * *'"), "{reason}");
     }
@@ -358,7 +358,7 @@ cases! {
             scope: some_string("authentication"), action: some_string("otppin"), user: some_string("hans"), realm: some_string("R1"),
             client: some_string("192.0.2.1"), draft: None,
         };
-        let explained = site.state.run(&request).unwrap();
+        let (explained, _) = site.state.run(&request).unwrap();
         let verdicts: Vec<_> =
             explained.iter().map(|found| (found.policy.name.as_str(), found.applicability.clone())).collect();
         assert_eq!(

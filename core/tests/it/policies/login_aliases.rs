@@ -60,7 +60,7 @@ cases! {
             let [scope, action, user, realm] =
                 ["authentication", "otppin", login, "r1"].map(|text| Some(text.to_owned()));
             let request = ExplainPolicy { scope, action, user, realm, ..ExplainPolicy::default() };
-            assert_eq!(site.state.run(&request).unwrap()[0].applicability, Applicability::Applies, "{login}");
+            assert_eq!(site.state.run(&request).unwrap().0[0].applicability, Applicability::Applies, "{login}");
         }
     }
 

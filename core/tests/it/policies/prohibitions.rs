@@ -58,7 +58,7 @@ fn counting(site: &mut Site, scope: &str, action: &str) -> Vec<String> {
     let explained =
         site.state.run(&ExplainPolicy { scope, action, user, client, ..ExplainPolicy::default() });
     let counting =
-        explained.unwrap().into_iter().filter(|found| found.applicability == Applicability::Applies);
+        explained.unwrap().0.into_iter().filter(|found| found.applicability == Applicability::Applies);
     counting.map(|found| found.policy.name.to_string()).collect()
 }
 

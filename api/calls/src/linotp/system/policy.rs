@@ -21,8 +21,8 @@ use tessera_api_ops::doctor::policy_warnings;
 use tessera_api_ops::impact;
 use tessera_api_ops::login_outcome::ExpectedLogin;
 use tessera_core::decide::system::policy::{
-    CheckPolicy, DelPolicy, ExplainLogins, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy,
-    ImportedPolicies, ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SetPolicy, SortBy,
+    CheckPolicy, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
+    ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SetPolicy, SortBy,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::{AllowedValues, Definition};
@@ -391,7 +391,7 @@ pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
         client: raw_param(params, "client"),
         draft: params.get_owned("draft"),
     };
-    let (explanations, reports) = call.run(ExplainLogins(request)).await?;
+    let (explanations, reports) = call.run(request).await?;
     let rows: Vec<ExplanationEntry<'_>> = explanations
         .iter()
         .map(|found| ExplanationEntry {

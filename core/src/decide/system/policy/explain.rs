@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use tessera_texts::text;
 
-use super::query::{SubjectUser, identity, parse_scope};
+use super::query::{identity, parse_scope, simulated_subject};
 use super::rename_legacy_actions;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, non_empty};
 use crate::decide::login::dry_run::overview::{logins_to_test, may_see_realm};
 use crate::decide::login::dry_run::{Client, DryRun, Report};
-use crate::decide::policy_lookup::{local_time, parse_simulated_client};
+use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::rights::require;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::{SystemRight, WRITE};
@@ -99,70 +99,47 @@ pub(super) fn explain_action(
 }
 
 impl Request for ExplainPolicy {
-    /// All active and inactive policies in the scope that set the action, ordered by name.
-    type Reply = Vec<PolicyExplanation>;
+    /// All active and inactive policies in the scope that set the action, ordered by name. If the scope decides logins,
+    /// also the user's logins in the realms whose tokens the caller may see.
+    type Reply = (Vec<PolicyExplanation>, Vec<Report>);
     const NEEDS_READ_BARRIER: bool = true;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<PolicyExplanation>, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let name = non_empty(self.scope.as_deref()).ok_or(Refusal::MissingParameter("scope"))?;
         let action = non_empty(self.action.as_deref()).ok_or(Refusal::MissingParameter("action"))?;
         let scope = parse_scope(name)?;
         let client = parse_simulated_client(self.client.as_deref().unwrap_or_default().trim())?;
+        let stored = cx.view.configuration();
         if let Some(file) = non_empty(self.draft.as_deref()) {
             require(cx, &WRITE)?;
-            let draft_config = cx.view.configuration().with_policy_changes(&parse_drafts(file)?);
-            cx.view.override_configuration(Arc::new(draft_config));
+            cx.view.override_configuration(Arc::new(stored.with_policy_changes(&parse_drafts(file)?)));
         }
-        let realm = non_empty(self.realm.as_deref())
-            .map(|realm| cx.view.configuration().canonical_realm(realm).to_string());
+        let realm = non_empty(self.realm.as_deref()).map(|realm| stored.canonical_realm(realm).to_string());
         let user = to_nfc(self.user.as_deref().unwrap_or_default().trim()).into_owned();
-        let params = UserParams { user, realm: realm.clone(), res_conf: None };
-        let is_user_scope = !scope.applies_to_administrators();
-        let known = if is_user_scope {
-            find_subject(cx, scope, &[action.into()], &params, client)?
+        let params = UserParams { user, realm, res_conf: None };
+        let found = match scope.applies_to_administrators() {
+            true => UserResolution::NoUser,
+            false => find_subject(cx, scope, &[action.into()], &params, client)?,
+        };
+        found.require_available()?;
+        let user = identity(cx, &found, &params.user, params.realm.as_deref());
+        // A real login uses the realm in which the user was found.
+        let realm = if let UserResolution::Known(user) = &found {
+            Some(user.realm.as_str())
         } else {
-            UserResolution::NoUser
+            params.realm.as_deref()
         };
-        known.require_available()?;
-        let known = SubjectUser::new(cx, &known, &params.user);
-        let subject = Subject {
-            user: identity(&params.user, realm.as_deref(), known),
-            realm: known.realm().or(realm.as_deref()),
-            client: client.address,
-            nas: client.nas,
-            is_client_unreadable: false,
-            time: Some(local_time(cx)),
-        };
-        let explained = explain_action(cx, scope, action, &subject)?;
+        let subject = simulated_subject(cx, user, realm, client);
+        let (explained, mut reports) = (explain_action(cx, scope, action, &subject)?, Vec::new());
         cx.audit.success = true;
-        Ok(explained)
-    }
-}
-
-/// Like [`ExplainPolicy`], and also evaluates the user's logins in the realms whose tokens the caller may see.
-#[derive(Clone, Debug)]
-pub struct ExplainLogins(pub ExplainPolicy);
-
-impl Request for ExplainLogins {
-    type Reply = (Vec<PolicyExplanation>, Vec<Report>);
-    const NEEDS_READ_BARRIER: bool = true;
-    const REQUIRED_RIGHT: Option<SystemRight> = ExplainPolicy::REQUIRED_RIGHT;
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let ExplainPolicy { scope, user, realm, client, .. } = &self.0;
-        let stored = cx.view.configuration();
-        let (explained, mut reports) = (self.0.decide(cx)?, Vec::new());
-        let user = user.as_deref().unwrap_or_default().trim();
-        if user.is_empty() || !scope.as_deref().and_then(Scope::named).is_some_and(decides_logins) {
+        if params.user.is_empty() || !decides_logins(scope) {
             return Ok((explained, reports));
         }
         // A draft must not grant its sender any permission.
         let draft = cx.view.configuration();
         cx.view.override_configuration(stored);
-        let user = UserParams { realm: realm.clone(), ..UserParams::login(user) };
-        let client = parse_simulated_client(client.as_deref().unwrap_or_default())?;
-        for login in logins_to_test(cx, &user, client)? {
+        for login in logins_to_test(cx, &params, client)? {
             let report = login.run_with(cx, &draft, cx.facts.answers)?;
             let realm = report.user.login_and_realm().and_then(|(_, realm)| realm);
             if realm.map_or(Ok(true), |realm| may_see_realm(cx, realm))? {
@@ -191,7 +168,7 @@ mod tests {
             client: None,
             draft: some(draft),
         };
-        let explained = state.run(&request)?.into_iter();
+        let explained = state.run(&request)?.0.into_iter();
         Ok(explained.map(|found| (found.policy.name.to_string(), found.applicability)).collect())
     }
 

@@ -5,15 +5,13 @@ use std::sync::Arc;
 
 use tessera_texts::text;
 
-use super::{SetPolicy, loses_sign_in};
+use super::{SetPolicy, compile, loses_sign_in};
 use crate::context::{Context, Request};
 use crate::decide::rights::grants::Grants;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::authorization::AUTHORIZE;
-use crate::policy::validate::normalize_policy;
-use crate::policy::{Policy, PolicyChanges, Scope, import_export};
-use crate::user::PolicyName;
+use crate::policy::{PolicyChanges, Scope, import_export};
 
 /// The actions that the caller would lose in at least one realm, by scope. `authorize` stands for signing in.
 pub type LostRights = BTreeMap<Scope, Vec<&'static str>>;
@@ -45,13 +43,9 @@ impl Request for PreviewLostRights {
             .map(|policy| (policy.name.clone().unwrap_or_default(), policy.record(&configuration)));
         let mut changes: PolicyChanges = self.deleted.iter().map(|name| (name.trim().into(), None)).collect();
         for (name, record) in imported.into_iter().flatten().chain(saved) {
-            super::validate_fields(&name, &record)?;
-            let record = super::names::resolve_names(cx, &name, record, false)?;
-            let invalid = |problem: String| Refusal::Invalid(text!(error_policy_name_problem, name, problem));
-            let record = normalize_policy(record).map_err(|error| invalid(error.to_string()))?;
-            let policy = Policy::compile(PolicyName::from(name.as_str()), Arc::new(record));
-            if let Some(error) = policy.first_error() {
-                return Err(invalid(error.to_string()).into());
+            let policy = compile(cx, &name, record)?;
+            if let Some(problem) = policy.first_error().map(|error| error.to_string()) {
+                return Err(Refusal::Invalid(text!(error_policy_name_problem, name, problem)).into());
             }
             changes.insert(policy.name.clone(), Some(Arc::new(policy)));
         }

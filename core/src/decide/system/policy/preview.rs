@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::explain::{PolicyExplanation, decides_logins, explain_action, find_subject};
 use super::field_errors::{PolicyFieldError, validate_draft};
+use super::query::simulated_subject;
 use super::write_access::{PolicyWriters, writers};
 use super::{SetPolicy, seal};
 use crate::audit::AuditRowV1;
@@ -15,7 +16,6 @@ use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decide::login::dry_run::Outcome;
 use crate::decide::login::dry_run::overview::logins_to_test;
-use crate::decide::policy_lookup::local_time;
 use crate::decision::Stop;
 use crate::policy::action_syntax::{RawValue, parse_items};
 use crate::policy::catalogue::access::{READ, SystemRight, WRITE};
@@ -129,26 +129,21 @@ impl Request for PreviewPolicy {
         if stored.iter().chain([&policy]).any(|policy| affects_logins(policy)) {
             preview.logins = self.compare_logins(cx, &draft_config)?;
         }
-        let actions = actions(&policy);
-        let before = PreviewUser::find(cx, self, &policy)?.values(cx, &policy, &actions)?;
+        preview.user = self.find_user(cx, &policy)?;
+        let before = self.values(cx, &policy, &preview.user)?;
         cx.view.override_configuration(draft_config);
         // The draft may need attributes that no stored policy uses.
-        let preview_user = PreviewUser::find(cx, self, &policy)?;
-        let after = preview_user.values(cx, &policy, &actions)?;
-        for ((action, before), after) in actions.into_iter().zip(before).zip(after) {
-            let reasons = preview_user.explain(cx, &policy, &action)?;
-            let [before, after] = [before, after].map(|value| match value {
-                Some(RawValue::Text(text)) => {
-                    Some(RawValue::Text(mask(&text, action_syntax(&action)).into()))
-                }
-                other => other,
-            });
-            preview.effects.push(ActionEffect { action, before, after, explanations: reasons });
+        preview.user = self.find_user(cx, &policy)?;
+        let after = self.values(cx, &policy, &preview.user)?;
+        if let Some((scope, subject)) = self.subject(cx, &policy, &preview.user) {
+            for ((action, before), after) in actions(&policy).into_iter().zip(before).zip(after) {
+                let explanations = explain_action(cx, scope, &action, &subject)?;
+                preview.effects.push(ActionEffect { action, before, after, explanations });
+            }
         }
         if affects_writers {
             preview.writers = Some(writers(cx)?);
         }
-        preview.user = preview_user.resolution;
         Ok(preview)
     }
 }
@@ -170,6 +165,57 @@ impl PreviewPolicy {
             effects.push(LoginEffect { application: after.application, before, after: after.outcome });
         }
         Ok(effects)
+    }
+
+    /// Looks up the user and audits the lookup.
+    fn find_user(&self, cx: &mut Context<'_>, policy: &Policy) -> Result<UserResolution, Stop> {
+        let user = self.user.trim().to_owned();
+        let Some(scope) = policy.scope.filter(|_| !user.is_empty()) else {
+            return Ok(UserResolution::NoUser);
+        };
+        let realm = scope.applies_to_administrators().then(|| ADMIN_REALM.to_owned());
+        let found = find_subject(
+            cx,
+            scope,
+            &actions(policy),
+            &UserParams { user, realm, res_conf: None },
+            self.client,
+        )?;
+        if found != UserResolution::NoUser {
+            cx.note_once(&format!("previewed policy {}", policy.name));
+            cx.rows = vec![AuditRowV1 { success: true, ..cx.audit.clone() }];
+        }
+        Ok(found)
+    }
+
+    /// Returns `None` if no user was given. Administrator scopes use the policy's realm if it lists exactly one.
+    fn subject<'a>(
+        &self,
+        cx: &mut Context<'_>,
+        policy: &'a Policy,
+        found: &'a UserResolution,
+    ) -> Option<(Scope, Subject<'a>)> {
+        let (scope, (login, realm)) = policy.scope.zip(found.login_and_realm())?;
+        let user = if let UserResolution::Known(user) = found {
+            user.identity()
+        } else {
+            Identity { login, realm: realm.map(RealmName::as_str), ..Identity::default() }
+        };
+        let named =
+            Some(&*policy.fields.realm).filter(|realm| *realm != "*" && !realm.contains([',', '!', '-']));
+        let realm = if scope.applies_to_administrators() { named } else { user.realm };
+        Some((scope, simulated_subject(cx, Some(user), realm, self.client)))
+    }
+
+    /// Returns the value of each of the policy's actions as it applies to the user.
+    fn values(
+        &self,
+        cx: &mut Context<'_>,
+        policy: &Policy,
+        found: &UserResolution,
+    ) -> Result<Vec<Option<RawValue>>, Stop> {
+        let Some((scope, subject)) = self.subject(cx, policy, found) else { return Ok(Vec::new()) };
+        actions(policy).iter().map(|action| value(cx, scope, action, &subject)).collect()
     }
 }
 
@@ -193,82 +239,7 @@ fn actions(policy: &Policy) -> Vec<Box<str>> {
     names
 }
 
-struct PreviewUser {
-    resolution: UserResolution,
-    client: RequestClient,
-}
-
-impl PreviewUser {
-    /// Looks up the user and audits the lookup.
-    fn find(cx: &mut Context<'_>, request: &PreviewPolicy, policy: &Policy) -> Result<Self, Stop> {
-        let submitted = request.user.trim();
-        let is_admin_scope = policy.scope.is_some_and(Scope::applies_to_administrators);
-        let realm = is_admin_scope.then(|| ADMIN_REALM.to_owned());
-        let params = UserParams { user: submitted.to_owned(), realm, res_conf: None };
-        let identified = match policy.scope.filter(|_| !submitted.is_empty()) {
-            Some(scope) => find_subject(cx, scope, &actions(policy), &params, request.client)?,
-            None => UserResolution::NoUser,
-        };
-        if identified != UserResolution::NoUser {
-            cx.note_once(&format!("previewed policy {}", policy.name));
-            let row = AuditRowV1 { success: true, ..cx.audit.clone() };
-            cx.rows = vec![row];
-        }
-        Ok(Self { resolution: identified, client: request.client })
-    }
-
-    fn identity(&self) -> Option<Identity<'_>> {
-        if let UserResolution::Known(user) = &self.resolution {
-            return Some(user.identity());
-        }
-        let (login, realm) = self.resolution.login_and_realm()?;
-        Some(Identity { login, realm: realm.map(RealmName::as_str), ..Identity::default() })
-    }
-
-    /// Builds the subject for this user. Administrator scopes use the policy's realm if it lists exactly one.
-    fn subject<'a>(&'a self, cx: &mut Context<'_>, policy: &'a Policy, scope: Scope) -> Subject<'a> {
-        let realm = if scope.applies_to_administrators() {
-            Some(&*policy.fields.realm).filter(|realm| *realm != "*" && !realm.contains([',', '!', '-']))
-        } else {
-            self.identity().and_then(|user| user.realm)
-        };
-        Subject {
-            user: self.identity(),
-            realm,
-            client: self.client.address,
-            nas: self.client.nas,
-            is_client_unreadable: false,
-            time: Some(local_time(cx)),
-        }
-    }
-
-    /// Returns the value of each policy action as it applies to the user, or an empty list if no user was given.
-    fn values(
-        &self,
-        cx: &mut Context<'_>,
-        policy: &Policy,
-        actions: &[Box<str>],
-    ) -> Result<Vec<Option<RawValue>>, Stop> {
-        let Some(scope) = policy.scope.filter(|_| self.resolution != UserResolution::NoUser) else {
-            return Ok(Vec::new());
-        };
-        let subject = self.subject(cx, policy, scope);
-        actions.iter().map(|action| value(cx, scope, action, &subject)).collect()
-    }
-
-    fn explain(
-        &self,
-        cx: &mut Context<'_>,
-        policy: &Policy,
-        action: &str,
-    ) -> Result<Vec<PolicyExplanation>, Stop> {
-        let Some(scope) = policy.scope else { return Ok(Vec::new()) };
-        let subject = self.subject(cx, policy, scope);
-        explain_action(cx, scope, action, &subject)
-    }
-}
-
-/// Returns the effective value of an action. If a policy cannot be parsed, returns `None`; the explanation has the
+/// Returns the masked value of an action. If a policy cannot be parsed, returns `None`; the explanation has the
 /// error.
 fn value(
     cx: &mut Context<'_>,
@@ -302,7 +273,11 @@ fn value(
     } else {
         policies.effective_value(scope, action, subject, cx).map(|found| found.map(|(_, value)| value))
     };
-    if matches!(found, Err(Stop::Refuse(_))) { Ok(None) } else { found }
+    match found {
+        Ok(Some(RawValue::Text(text))) => Ok(Some(RawValue::Text(mask(&text, action_syntax(action)).into()))),
+        Err(Stop::Refuse(_)) => Ok(None),
+        other => other,
+    }
 }
 
 /// Counts the token owners in a policy's realms.

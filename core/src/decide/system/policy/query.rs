@@ -6,12 +6,13 @@ use std::sync::Arc;
 use tessera_texts::text;
 
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, non_empty};
+use crate::decide::directory::user::{UserParams, UserResolution, identify_user, non_empty};
 use crate::decide::policy_lookup::{local_time, parse_simulated_client};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::{Definition, definitions};
 use crate::policy::condition::Specificity;
+use crate::policy::condition::client::RequestClient;
 use crate::policy::masking::masked;
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{Identity, Policy, Scope, Subject};
@@ -218,69 +219,42 @@ impl Request for CheckPolicy {
         let params = UserParams { user, realm: realm.map(str::to_owned), res_conf: None };
         let known = if is_permission_scope { UserResolution::NoUser } else { identify_user(cx, &params)? };
         known.require_available()?;
-        let subject_user = identity(&params.user, realm, SubjectUser::new(cx, &known, &params.user));
-        let wall_time = (!is_permission_scope).then(|| local_time(cx));
-        let subject = Subject {
-            user: subject_user,
-            realm,
-            client: client.address,
-            is_client_unreadable: false,
-            nas: client.nas,
-            time: wall_time,
-        };
+        let user = identity(cx, &known, &params.user, realm);
+        let mut subject = simulated_subject(cx, user, realm, client);
+        subject.time.take_if(|_| is_permission_scope);
         let found = configuration.policies.select(&lookup, &subject, cx)?;
         let allowing = found.iter().filter(|found| !found.policy.prohibits(action_name));
-        let names: Vec<_> = allowing.map(|found| found.policy.name.clone()).collect();
-        Ok(PolicyCheckResult::Policies(
-            names.iter().filter_map(|name| configuration.policies.get(name).map(masked)).collect(),
-        ))
+        let stored = allowing.filter_map(|found| configuration.policies.get(&found.policy.name));
+        Ok(PolicyCheckResult::Policies(stored.map(masked).collect()))
     }
 }
 
-/// The result of looking up the user in a hypothetical request.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum SubjectUser<'a> {
-    User(&'a KnownUser),
-    /// A local administrator. The login is not split into user and realm.
-    Administrator,
-    Unknown,
-}
-
-impl<'a> SubjectUser<'a> {
-    /// Returns the realm in which the user was found, which a real login would use.
-    pub(super) fn realm(self) -> Option<&'a str> {
-        if let Self::User(user) = self { Some(user.realm.as_str()) } else { None }
-    }
-
-    pub(super) fn new(cx: &mut Context<'_>, identified: &'a UserResolution, user: &str) -> Self {
-        match identified {
-            UserResolution::Known(known) => Self::User(known),
-            UserResolution::NoUser if cx.view.get(&Key::Admin(user.into())).is_some() => Self::Administrator,
-            UserResolution::NoUser
-            | UserResolution::Unknown(_)
-            | UserResolution::Ambiguous(_)
-            | UserResolution::Unavailable(..) => Self::Unknown,
-        }
-    }
+/// Builds the subject of a hypothetical request at the current time.
+pub(super) fn simulated_subject<'a>(
+    cx: &mut Context<'_>,
+    user: Option<Identity<'a>>,
+    realm: Option<&'a str>,
+    RequestClient { address, nas }: RequestClient,
+) -> Subject<'a> {
+    Subject { user, realm, client: address, nas, is_client_unreadable: false, time: Some(local_time(cx)) }
 }
 
 /// Builds the identity for policy matching, including the resolver entry if the user exists.
 pub(super) fn identity<'a>(
+    cx: &mut Context<'_>,
+    found: &'a UserResolution,
     user: &'a str,
     realm: Option<&'a str>,
-    known: SubjectUser<'a>,
 ) -> Option<Identity<'a>> {
-    if user.is_empty() {
-        return None;
+    if let UserResolution::Known(known) = found {
+        return Some(known.identity());
     }
-    Some(match known {
-        SubjectUser::User(known) => known.identity(),
-        SubjectUser::Administrator => Identity { login: user, realm, ..Identity::default() },
-        SubjectUser::Unknown => match user.rsplit_once('@') {
-            Some((login, suffix)) => Identity { login, realm: Some(suffix), ..Identity::default() },
-            None => Identity { login: user, realm, ..Identity::default() },
-        },
-    })
+    // The login of a local administrator is not split into user and realm.
+    let is_administrator =
+        *found == UserResolution::NoUser && cx.view.get(&Key::Admin(user.into())).is_some();
+    let split = user.rsplit_once('@').filter(|_| !is_administrator);
+    let (login, realm) = split.map_or((user, realm), |(login, suffix)| (login, Some(suffix)));
+    (!user.is_empty()).then(|| Identity { login, realm, ..Identity::default() })
 }
 
 impl Request for GetPolicyDef {
