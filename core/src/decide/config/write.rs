@@ -80,7 +80,7 @@ pub(super) fn remove(cx: &mut Context<'_>, id: &ItemId) -> Result<(), Stop> {
             request.decide(cx).map(drop)
         }
         Kind::Provider(channel) => {
-            DelProvider(ProviderParams::new(channel, &id.name)).decide(cx)?.into_result()
+            DelProvider(ProviderParams::new(channel, &id.name)).decide(cx)?.map_err(Stop::from)
         }
         // The lockout check runs once, on the final policies.
         Kind::Policy => DelPolicy { name, enforce: true }.decide(cx).map(drop),
@@ -111,7 +111,7 @@ fn set_setting(cx: &mut Context<'_>, id: &ItemId, item: &Item, origin: Origin) -
         };
     }
     if let Some(channel) = Channel::ALL.into_iter().find(|channel| channel.default_provider_key() == key) {
-        return SetDefaultProvider(ProviderParams::new(channel, &value)).decide(cx)?.into_result();
+        return SetDefaultProvider(ProviderParams::new(channel, &value)).decide(cx)?.map_err(Stop::from);
     }
     let mut kind = item.text("type");
     if value == SECRET_MASK {

@@ -79,18 +79,6 @@ pub struct DelProvider(pub ProviderParams);
 #[derive(Clone, Debug, Default)]
 pub struct SetDefaultProvider(pub ProviderParams);
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ProviderChangeOutcome {
-    Applied,
-    Rejected(Refusal),
-}
-
-impl ProviderChangeOutcome {
-    pub(crate) fn into_result(self) -> Result<(), Stop> {
-        if let Self::Rejected(refusal) = self { Err(refusal.into()) } else { Ok(()) }
-    }
-}
-
 impl ProviderParams {
     pub(crate) fn new(channel: Channel, name: &str) -> Self {
         Self { channel: Some(channel.name().to_owned()), name: Some(name.to_owned()), managed: None }
@@ -293,19 +281,20 @@ fn provider_view(
 }
 
 impl Request for DelProvider {
-    type Reply = ProviderChangeOutcome;
+    /// LinOTP reports these refusals as a successful call whose value is false.
+    type Reply = Result<(), Refusal>;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if self.0.stored(cx)?.is_none() {
-            return Ok(ProviderChangeOutcome::Rejected(not_found(channel, &name)));
+            return Ok(Err(not_found(channel, &name)));
         }
         let configuration = cx.view.configuration();
         let policies = policies_using_provider(&configuration.policies, channel, name.as_str());
         if !policies.is_empty() {
             let names: Vec<&str> = policies.iter().map(|policy| policy.as_str()).collect();
-            return Ok(ProviderChangeOutcome::Rejected(Refusal::Conflict(text!(
+            return Ok(Err(Refusal::Conflict(text!(
                 error_provider_name_used_by,
                 name,
                 names = names.join(", ")
@@ -315,29 +304,30 @@ impl Request for DelProvider {
         if all.default_provider() == Some(&name) {
             if all.names.len() > 1 {
                 let text = text!(error_provider_name_default_set, name);
-                return Ok(ProviderChangeOutcome::Rejected(Refusal::Conflict(text)));
+                return Ok(Err(Refusal::Conflict(text)));
             }
             cx.view.delete(Key::Setting(SettingKey::from(channel.default_provider_key())));
         }
         cx.view.delete(Key::Provider(channel, name.clone()));
         mark_modified(cx);
         audit_success(cx, channel, &name);
-        Ok(ProviderChangeOutcome::Applied)
+        Ok(Ok(()))
     }
 }
 
 impl Request for SetDefaultProvider {
-    type Reply = ProviderChangeOutcome;
+    /// LinOTP reports these refusals as a successful call whose value is false.
+    type Reply = Result<(), Refusal>;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if !cx.view.configuration().providers.contains_key(&(channel, name.clone())) {
-            return Ok(ProviderChangeOutcome::Rejected(not_found(channel, &name)));
+            return Ok(Err(not_found(channel, &name)));
         }
         set_plaintext_setting(cx, channel.default_provider_key(), name.as_str());
         mark_modified(cx);
         audit_success(cx, channel, &name);
-        Ok(ProviderChangeOutcome::Applied)
+        Ok(Ok(()))
     }
 }

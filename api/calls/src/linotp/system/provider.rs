@@ -11,9 +11,10 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Message, Reply, ReplyOutcome, Warnings};
 use tessera_core::decide::system::provider::{
-    DelProvider, GetProvider, ProviderChangeOutcome, ProviderParams, ProviderView, SetDefaultProvider,
-    SetProvider, TestProvider, TestProviderDraft, config_warnings,
+    DelProvider, GetProvider, ProviderParams, ProviderView, SetDefaultProvider, SetProvider, TestProvider,
+    TestProviderDraft, config_warnings,
 };
+use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
 /// A message provider.
@@ -53,10 +54,10 @@ fn provider_params(call: &mut Call) -> ProviderParams {
     ProviderParams { channel: call.params.get_owned("type"), name: call.params.get_owned("name"), managed }
 }
 
-fn change_reply(outcome: ProviderChangeOutcome) -> Reply {
+fn change_reply(outcome: Result<(), Refusal>) -> Reply {
     match outcome {
-        ProviderChangeOutcome::Applied => reply::value(true),
-        ProviderChangeOutcome::Rejected(refusal) => false_reply(refusal.to_string()).with_error(&refusal),
+        Ok(()) => reply::value(true),
+        Err(refusal) => false_reply(refusal.to_string()).with_error(&refusal),
     }
 }
 

@@ -8,8 +8,8 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::provider::{
-    DelProvider, ListProviders, ListedProvider, ProviderChangeOutcome, ProviderParams, SetDefaultProvider,
-    SetProvider, TestProvider, TestProviderDraft, config_warnings,
+    DelProvider, ListProviders, ListedProvider, ProviderParams, SetDefaultProvider, SetProvider,
+    TestProvider, TestProviderDraft, config_warnings,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::ProviderTest;
@@ -223,20 +223,12 @@ impl ProviderContext {
                 })))
             }
             ("default", _) => {
-                ensure_changed(
-                    call.run_as_action("system/setDefaultProvider", SetDefaultProvider(self.params()))
-                        .await?,
-                )?;
+                call.run_as_action("system/setDefaultProvider", SetDefaultProvider(self.params())).await??;
                 Ok(redirect("default", &page))
             }
             ("remove", _) => {
-                ensure_changed(
-                    call.run_as_action(
-                        "system/delProvider",
-                        DelProvider(ProviderParams { managed, ..self.params() }),
-                    )
-                    .await?,
-                )?;
+                let request = DelProvider(ProviderParams { managed, ..self.params() });
+                call.run_as_action("system/delProvider", request).await??;
                 Ok(redirect("remove", "/manage/messages"))
             }
             _ => Err(Refusal::Invalid(text!(common_unknown_action_action, action)).into()),
@@ -291,13 +283,6 @@ impl ProviderContext {
         };
         let content = (page.title(ctx.language), &page.render(ctx.language));
         Ok(page_with_confirmation(call, &ctx, content, &self.name, &page.table(ctx.language)))
-    }
-}
-
-fn ensure_changed(outcome: ProviderChangeOutcome) -> Result<(), Refusal> {
-    match outcome {
-        ProviderChangeOutcome::Applied => Ok(()),
-        ProviderChangeOutcome::Rejected(refusal) => Err(refusal),
     }
 }
 

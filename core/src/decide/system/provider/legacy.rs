@@ -65,7 +65,7 @@ impl LegacyProviderKey {
         if provider_params(channel).stored(cx)?.is_none() {
             return Ok(());
         }
-        DelProvider(provider_params(channel)).decide(cx)?.into_result()
+        DelProvider(provider_params(channel)).decide(cx)?.map_err(Stop::from)
     }
 }
 
