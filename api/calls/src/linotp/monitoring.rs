@@ -14,9 +14,9 @@ use tessera_core::audit::search::timestamp;
 use tessera_core::configuration::subscription_file::Volume;
 use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
 use tessera_core::decide::system::monitoring::{
-    CheckEncryption, CheckLicense, CountActiveUsers, CountConfig, CountTokens, CountUsers, LicenseUsage,
-    UserCounts,
+    CheckEncryption, CheckLicense, CountActiveUsers, CountConfig, CountTokens, CountUsers, UserCounts,
 };
+use tessera_core::decide::system::subscription::Subscription;
 use tessera_node::keys::key_wrap::WrapMethod;
 
 pub(crate) const REALMS: &[Param] = &[optional(
@@ -150,10 +150,10 @@ pub(crate) async fn license(call: Call) -> Result<Reply, Failure> {
         vec![("valid".to_owned(), Value::Bool(false)), ("message".to_owned(), message.into())]
     };
     let members = match call.run(CheckLicense).await? {
-        LicenseUsage::None => invalid("license file is empty!"),
-        LicenseUsage::Invalid(message) => invalid(&message),
-        LicenseUsage::Valid(None) => Vec::new(),
-        LicenseUsage::Valid(Some((volume, used))) => {
+        None => invalid("license file is empty!"),
+        Some(Subscription { problem: Some(message), .. }) => invalid(&message),
+        Some(Subscription { volume_usage: None, .. }) => Vec::new(),
+        Some(Subscription { volume_usage: Some((volume, used)), .. }) => {
             let (unit, limit) = match volume {
                 Volume::Tokens(limit) => ("token", limit),
                 Volume::Users(limit) => ("user", limit),

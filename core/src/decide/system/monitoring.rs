@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::settings::flat_config;
-use super::subscription::{installed_license, license_problem};
-use crate::configuration::subscription_file::{Volume, count_usage};
+use super::subscription::{ShowSubscription, Subscription};
 use crate::context::{Context, Request};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::person::factor::stored_awaits_setup;
@@ -163,29 +162,13 @@ impl Request for CheckEncryption {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CheckLicense;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum LicenseUsage {
-    /// No license is installed, and none is required.
-    None,
-    Invalid(String),
-    /// The licensed limit and the current usage, or `None` if the license has no limit.
-    Valid(Option<(Volume, u64)>),
-}
-
 impl Request for CheckLicense {
-    type Reply = LicenseUsage;
+    type Reply = Option<Subscription>;
     const NEEDS_READ_BARRIER: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<LicenseUsage, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         require(cx, &LICENSE)?;
-        cx.audit.success = true;
-        let configuration = cx.view.configuration();
-        let Some(license) = installed_license(&configuration.settings) else { return Ok(LicenseUsage::None) };
-        if let Some(problem) = license_problem(cx, &license)? {
-            return Ok(LicenseUsage::Invalid(problem));
-        }
-        let state = cx.view.untracked_state();
-        Ok(LicenseUsage::Valid(license.volume().map(|volume| (volume, count_usage(state, volume)))))
+        ShowSubscription.decide(cx)
     }
 }
 

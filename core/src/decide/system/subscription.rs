@@ -132,7 +132,7 @@ impl Request for SetSupport {
 }
 
 /// Returns the reason why a license is invalid, or `None` if it is valid.
-pub(crate) fn license_problem(cx: &mut Context<'_>, license: &License) -> Result<Option<String>, Stop> {
+fn license_problem(cx: &mut Context<'_>, license: &License) -> Result<Option<String>, Stop> {
     let configuration = cx.view.configuration();
     if let Some(public_key) = configuration.settings.license_public_key() {
         let question = Question::VerifySignature {
