@@ -39,6 +39,10 @@ named_enum! {
 }
 
 impl Scope {
+    pub(crate) const fn decides_logins(self) -> bool {
+        matches!(self, Self::Authentication | Self::Authorization)
+    }
+
     /// Returns true if an empty `user` or `client` field defaults to `*`.
     #[must_use]
     pub const fn empty_means_wildcard(self) -> bool {

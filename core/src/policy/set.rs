@@ -40,6 +40,10 @@ pub struct PolicyFields {
 }
 
 impl PolicyFields {
+    pub(crate) fn has_time_window(&self) -> bool {
+        !self.time.trim_matches(['*', ' ', ';']).is_empty()
+    }
+
     #[must_use]
     pub fn from_record(record: &PolicyV1) -> Self {
         let scope = none_as_empty(&record.scope);

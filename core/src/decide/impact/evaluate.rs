@@ -265,13 +265,9 @@ fn service(configuration: &Configuration, client: &Client) -> Service {
 
 fn other_times(draft: &Draft) -> Option<Omission> {
     let [before, after] = [&draft.before, &draft.after].map(|configuration| {
-        let timed = configuration.policies.iter().filter(|policy| {
-            policy.fields.active
-                && matches!(
-                    policy.scope,
-                    Some(Scope::Authentication | Scope::Authorization | Scope::Enrollment)
-                )
-                && !policy.fields.time.trim_matches(['*', ' ', ';']).is_empty()
+        let timed = configuration.policies.active().filter(|policy| {
+            matches!(policy.scope, Some(Scope::Authentication | Scope::Authorization | Scope::Enrollment))
+                && policy.fields.has_time_window()
         });
         timed.map(|policy| policy.record.clone()).collect::<Vec<_>>()
     });

@@ -81,10 +81,10 @@ type ActionUse<'a> = (&'a RawValue, [&'a str; 4]);
 
 fn unevaluated_actions(configuration: &Configuration) -> BTreeMap<&str, Vec<ActionUse<'_>>> {
     let mut uses = BTreeMap::<_, Vec<_>>::new();
-    for policy in configuration.policies.iter().filter(|policy| policy.fields.active) {
+    for policy in configuration.policies.active() {
         let Ok(actions) = policy.parsed_actions() else { continue };
         let fields = &policy.fields;
-        let is_login_scope = matches!(policy.scope, Some(Scope::Authentication | Scope::Authorization));
+        let is_login_scope = policy.scope.is_some_and(Scope::decides_logins);
         for (action, value) in actions.iter() {
             // A dry run cannot tell whether people type a PIN that is ignored.
             let ignores_pin = action == "otppin"

@@ -26,8 +26,8 @@ use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decision::facts::{Answer, ClientKind, Facts, Question};
 use crate::decision::{Refusal, Stop};
 use crate::message::RecipientProblem;
-use crate::policy::Scope;
 use crate::policy::condition::client::RequestClient;
+use crate::policy::{Policy, Scope};
 use crate::record::{FirstFactor, TokenType};
 use crate::user::{ApplicationName, RadiusClientName, Serial};
 
@@ -203,10 +203,9 @@ impl DryRun {
 
 /// Returns the addresses at which the policies for logins can change.
 fn policy_addresses(configuration: &Configuration) -> BTreeSet<IpAddr> {
-    let policies = configuration.policies.iter().filter(|policy| {
-        policy.fields.active && matches!(policy.scope, Some(Scope::Authentication | Scope::Authorization))
-    });
-    policies.flat_map(|policy| policy.network_edges()).collect()
+    let policies =
+        configuration.policies.active().filter(|policy| policy.scope.is_some_and(Scope::decides_logins));
+    policies.flat_map(Policy::network_edges).collect()
 }
 
 /// A key works from any address, so without one, tries each network that policies name, and an address outside them.

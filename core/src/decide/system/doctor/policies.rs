@@ -28,10 +28,6 @@ fn applies_to_all_clients(policy: &Policy) -> bool {
     policy.fields.client.trim() == "*"
 }
 
-fn applies_at_all_times(policy: &Policy) -> bool {
-    policy.fields.time.chars().all(|letter| matches!(letter, '*' | ' ' | ';'))
-}
-
 /// Reports policies that allow a login or an enrollment with only a password, break some apps or have no effect.
 ///
 /// Letting users enroll their first token with only a password is just a warning, because the exposure ends once the
@@ -59,7 +55,7 @@ pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
 /// `mfa_login` ignores them.
 fn covers(mfa_login: &Policy, policy: &Policy) -> bool {
     (applies_to_all_clients(mfa_login) || mfa_login.fields.client == policy.fields.client)
-        && (applies_at_all_times(mfa_login) || mfa_login.fields.time == policy.fields.time)
+        && (!mfa_login.fields.has_time_window() || mfa_login.fields.time == policy.fields.time)
 }
 
 fn after_rollout() -> Text {

@@ -58,10 +58,6 @@ fn parse_drafts(file: &str) -> Result<PolicyChanges, Refusal> {
     policies.into_iter().map(compile).collect()
 }
 
-pub(super) const fn decides_logins(scope: Scope) -> bool {
-    matches!(scope, Scope::Authentication | Scope::Authorization)
-}
-
 /// Returns the user whom these actions are matched against. An application or `setrealm` can change a login's realm.
 pub(super) fn find_subject(
     cx: &mut Context<'_>,
@@ -72,7 +68,7 @@ pub(super) fn find_subject(
 ) -> Result<UserResolution, Stop> {
     let named = identify_user(cx, user)?;
     if named == UserResolution::NoUser
-        || !decides_logins(scope)
+        || !scope.decides_logins()
         || actions.iter().any(|action| **action == *SETREALM.name)
     {
         return Ok(named);
@@ -133,7 +129,7 @@ impl Request for ExplainPolicy {
         let subject = simulated_subject(cx, user, realm, client);
         let (explained, mut reports) = (explain_action(cx, scope, action, &subject)?, Vec::new());
         cx.audit.success = true;
-        if params.user.is_empty() || !decides_logins(scope) {
+        if params.user.is_empty() || !scope.decides_logins() {
             return Ok((explained, reports));
         }
         // A draft must not grant its sender any permission.

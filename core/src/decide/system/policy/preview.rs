@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::explain::{PolicyExplanation, decides_logins, explain_action, find_subject};
+use super::explain::{PolicyExplanation, explain_action, find_subject};
 use super::field_errors::{PolicyFieldError, validate_draft};
 use super::query::simulated_subject;
 use super::write_access::{PolicyWriters, writers};
@@ -221,7 +221,7 @@ impl PreviewPolicy {
 
 fn affects_logins(policy: &Policy) -> bool {
     let automatic = [AUTOASSIGNMENT.name, AUTOASSIGNMENT_WITHOUT_PASSWORD.name, AUTOENROLLMENT.name];
-    policy.scope.is_some_and(decides_logins)
+    policy.scope.is_some_and(Scope::decides_logins)
         || actions(policy).iter().any(|action| automatic.contains(&&**action))
 }
 

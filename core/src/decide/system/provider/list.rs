@@ -38,7 +38,7 @@ impl Request for ListProviders {
         for ((channel, name), provider) in &configuration.providers {
             let view = provider_view(cx, *channel, name, provider)?;
             let (mut used_by, mut first) = (Vec::new(), usize::MAX);
-            for policy in configuration.policies.iter().filter(|policy| policy.fields.active) {
+            for policy in configuration.policies.active() {
                 let chain = providers_in_policy(policy, *channel);
                 let Some(index) = chain.iter().position(|other| *other == name.as_str()) else { continue };
                 let after = index.checked_sub(1).and_then(|before| chain.get(before).copied());
