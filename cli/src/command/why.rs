@@ -87,7 +87,7 @@ fn print(diagnosis: &Diagnosis) {
 /// Returns the summary, followed by a line for each application.
 fn headlines(diagnosis: &Diagnosis) -> Vec<String> {
     let is_forbidden =
-        matches!(Reason::from_name(&diagnosis.reason), Some(Reason::UserForbidden | Reason::TokenForbidden));
+        matches!(Reason::named(&diagnosis.reason), Some(Reason::UserForbidden | Reason::TokenForbidden));
     let is_ready = diagnosis.reason == Reason::Ready.name();
     let Diagnosis { user, applications, .. } = diagnosis;
     let failure = diagnosis.failure.as_deref().and_then(FailureReason::from_code).filter(|failure| {
@@ -181,7 +181,7 @@ fn label_user(diagnosis: &Diagnosis) -> String {
 fn describe_tokenless_login(diagnosis: &Diagnosis) -> Option<String> {
     let (user, rule) = (label_user(diagnosis), diagnosis.rules.last()?);
     let waivers = [TokenlessRule::Passthru, TokenlessRule::NoTokenPolicy, TokenlessRule::NoTokenSetting];
-    match Reason::from_name(&diagnosis.reason)? {
+    match Reason::named(&diagnosis.reason)? {
         Reason::UnknownUser => Some(format!("{user} was not found, but can log in because of {rule}")),
         Reason::NoToken | Reason::Unconfirmed | Reason::Unpaired => {
             Some(if waivers.iter().any(|waiver| waiver.name() == rule) {
@@ -197,7 +197,7 @@ fn describe_tokenless_login(diagnosis: &Diagnosis) -> Option<String> {
 /// Summarises the diagnosis and the suggested fix in one sentence.
 fn summary(diagnosis: &Diagnosis) -> String {
     let user_label = label_user(diagnosis);
-    let Some(reason) = Reason::from_name(&diagnosis.reason) else {
+    let Some(reason) = Reason::named(&diagnosis.reason) else {
         return format!("{user_label} cannot log in: {}", diagnosis.reason);
     };
     let why = match reason {
@@ -309,7 +309,7 @@ fn describe_last_login(login: &LastLogin) -> String {
 
 /// Returns the value of a token's STATE column.
 fn token_state(reason: &str) -> &str {
-    match Reason::from_name(reason) {
+    match Reason::named(reason) {
         Some(Reason::NoRecipient) => "no recipient",
         Some(Reason::UsedUp) => "used up",
         Some(Reason::NotYetValid) => "not yet valid",

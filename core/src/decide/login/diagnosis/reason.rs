@@ -2,7 +2,7 @@
 
 use crate::audit::reason::FailureReason;
 use crate::decide::usage::limits::UnusableReason;
-use crate::text::named_enum::named_enum;
+use crate::named_enum;
 
 named_enum! {
     /// The reason a user or token cannot log in.
@@ -71,11 +71,6 @@ impl From<UnusableReason> for DiagnosisReason {
 }
 
 impl DiagnosisReason {
-    #[must_use]
-    pub fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|reason| reason.name() == name)
-    }
-
     /// Returns `None` where the state of the user's tokens says more.
     #[expect(clippy::wildcard_enum_match_arm, reason = "most failures need a wrong credential")]
     pub(super) const fn for_failure(reason: FailureReason) -> Option<Self> {

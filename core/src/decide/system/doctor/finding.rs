@@ -2,7 +2,7 @@
 
 use tessera_texts::Text;
 
-use crate::text::named_enum::named_enum;
+use crate::named_enum;
 
 named_enum! {
     /// The urgency of a finding. More urgent values sort first.
