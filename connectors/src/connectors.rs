@@ -25,7 +25,6 @@ use crate::message::Messenger;
 use crate::message::attempts::DeliveryAttempts;
 use crate::message::error::DeliveryError;
 use crate::message::last_delivery::LastDeliveries;
-use crate::password_health::PasswordHealth;
 use crate::resolver::failed_servers::FailedServers;
 use crate::resolver::{
     Definition, Entra, HttpResolver, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver,
@@ -34,6 +33,7 @@ use crate::resolver::{
 use crate::resolver_cache::{PendingLoad, ResolverCache};
 use crate::roster_cache::RosterCache;
 use crate::rsa_key;
+use crate::server_list::ServerList;
 use crate::subscription_signature;
 use crate::upstream::forward::{ForwardError, ForwardServers};
 use crate::upstream::yubico::{YubicoError, YubicoServers};
@@ -51,7 +51,8 @@ pub struct Connectors {
     resolvers: ResolverCache,
     users: UserCache,
     rosters: RosterCache,
-    password_health: PasswordHealth,
+    /// The resolvers that fail to check passwords, so that unknown names can get the same reply as known ones.
+    password_failures: ServerList,
     failed_servers: Arc<FailedServers>,
     directories: DirectoryGates,
     hasher: Hasher,
@@ -85,7 +86,7 @@ impl Connectors {
             resolvers: ResolverCache::default(),
             users: UserCache::default(),
             rosters: RosterCache::default(),
-            password_health: PasswordHealth::default(),
+            password_failures: ServerList::new(|_| passwords::FORGET_FAILURE_AFTER),
             failed_servers: Arc::default(),
             directories: DirectoryGates::default(),
             hasher: Hasher::new(),
@@ -225,7 +226,7 @@ impl Connectors {
             Question::CheckPassword { resolver, user_id, password } => {
                 self.check_password(ticket, resolver, user_id, password, keyring).await?
             }
-            Question::PasswordCheckHealth { resolver } => self.password_health.answer(&resolver.spec),
+            Question::PasswordCheckHealth { resolver } => self.password_check_health(resolver),
             Question::PasswordFingerprint { resolver, user_id } => {
                 self.fingerprint(ticket, resolver, user_id, keyring).await?
             }

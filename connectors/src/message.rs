@@ -40,7 +40,7 @@ use tessera_core::record::Channel;
 use tessera_core::secret::{Keyring, SecretText};
 use tokio::time::Instant;
 
-use self::attempts::DeliveryAttempts;
+use self::attempts::{DeliveryAttempts, backoff_period};
 use self::error::{
     Concern, DeliveryError, FailureKind, ProviderError, ProviderFailure, recipient_error, refused_error,
     rejection, temporary_error,
@@ -48,7 +48,7 @@ use self::error::{
 use self::last_delivery::DeliveryTracker;
 use self::retry::{ATTEMPT_TIME_MIN, with_retries};
 use self::settings::Settings;
-use crate::backoff::Backoff;
+use crate::server_list::ServerList;
 
 /// Maximum length, in characters, of the reply shown when testing a provider.
 const REPLY_CHARS_MAX: usize = 2000;
@@ -59,7 +59,7 @@ pub(crate) struct Messenger {
     /// Base directory for relative file names.
     root_dir: PathBuf,
     template_dir: Option<PathBuf>,
-    backoff: BTreeMap<Channel, Backoff>,
+    backoff: BTreeMap<Channel, ServerList>,
     smtp: smtp::Client,
     smpp_sessions: smpp::Sessions,
     pub(crate) deliveries: DeliveryTracker,
@@ -68,14 +68,14 @@ pub(crate) struct Messenger {
 impl Messenger {
     /// Returns the number of currently blocked providers.
     pub(crate) fn blocked_provider_count(&self, now: std::time::Instant) -> usize {
-        self.backoff.values().map(|backoff| backoff.count(now)).sum()
+        self.backoff.values().map(|backoff| backoff.count(1, now)).sum()
     }
 
     pub(crate) fn new(root_dir: PathBuf, templates: Option<PathBuf>) -> Self {
         Self {
             root_dir,
             template_dir: templates,
-            backoff: Channel::ALL.map(|channel| (channel, Backoff::default())).into(),
+            backoff: Channel::ALL.map(|channel| (channel, ServerList::new(backoff_period))).into(),
             smtp: smtp::Client::default(),
             smpp_sessions: smpp::Sessions::default(),
             deliveries: DeliveryTracker::default(),

@@ -6,16 +6,18 @@
 //! An unresponsive server is tried last until it responds again. It is never skipped, because some logins have no other
 //! server. After several consecutive timeouts, logins that have only this server use a shorter timeout.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use parking_lot::Mutex;
 use tessera_core::secret::SecretText;
 use tokio::time::timeout;
+
+use crate::server_list::ServerList;
 
 /// A server counts as unresponsive if it has not replied within this time, which is longer than the one second by which
 /// `FreeRADIUS` delays rejections. A refused connection fails immediately and does not mark the server as unresponsive.
@@ -28,16 +30,15 @@ const RESET_AFTER: Duration = Duration::from_secs(20);
 /// The shorter timeout used for servers that are marked as down. Most servers respond within this time once they have
 /// recovered.
 const SHORT_TIMEOUT: Duration = Duration::from_millis(1500);
-/// Limit on tracked servers. Above it, servers without a recent timeout are evicted.
-const SERVERS_MAX: usize = 1000;
+/// The slow servers are forgotten once there are this many.
+const SLOW_SERVERS_MAX: usize = 1000;
 
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) struct ServerKey {
     /// Host and port, which are safe to show.
     address: String,
-    /// Digest of the shared secret, if any. It is part of `ServerKey` because RADIUS servers ignore requests with a
-    /// wrong secret.
-    digest: u64,
+    /// The address and a digest of the shared secret, because RADIUS servers ignore requests with a wrong secret.
+    id: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,54 +52,52 @@ pub(crate) enum ServerReply<T> {
     Inconclusive(T),
 }
 
-#[derive(Clone, Copy, Debug, Default)]
-struct HealthRecord {
-    /// Time of the last timeout, or `None` if the server has responded since.
-    last_timeout: Option<Instant>,
-    consecutive_timeouts: u32,
-    /// Whether the server has ever been slow to respond.
-    is_slow: bool,
-}
-
-/// Server health observed since this node started. Servers that have always been fast are not tracked.
-#[derive(Default)]
+/// Server health observed since this node started.
 pub(crate) struct ServerHealth {
-    records: Mutex<HashMap<ServerKey, HealthRecord>>,
+    timeouts: ServerList,
+    /// The servers that have ever been slow to respond.
+    slow: Mutex<BTreeSet<String>>,
     /// Randomly keyed, so that a digest cannot be used to guess the secret.
     digest_hasher: RandomState,
 }
 
+impl Default for ServerHealth {
+    fn default() -> Self {
+        let timeouts = ServerList::new(|_| RESET_AFTER);
+        Self { timeouts, slow: Mutex::default(), digest_hasher: RandomState::new() }
+    }
+}
+
 impl fmt::Debug for ServerHealth {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Heard").finish_non_exhaustive()
+        f.debug_struct("ServerHealth").finish_non_exhaustive()
     }
 }
 
 impl ServerHealth {
     pub(crate) fn key(&self, address: String, secret: Option<&SecretText>) -> ServerKey {
-        ServerKey { address, digest: self.digest_hasher.hash_one(secret.map(SecretText::expose)) }
+        let digest = self.digest_hasher.hash_one(secret.map(SecretText::expose));
+        ServerKey { id: format!("{address} {digest}"), address }
     }
 
     /// Sorts servers into the order in which to try them. Unresponsive servers come last, oldest timeout first.
     pub(crate) fn sort_by_health<S>(&self, mut servers: Vec<(ServerKey, S)>) -> Vec<(ServerKey, S)> {
-        let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
-        servers.sort_by_key(|(name, _)| records.get(name).and_then(|record| record.last_timeout));
+        servers.sort_by_cached_key(|(name, _)| self.timeouts.failed_at(&name.id));
         servers
     }
 
     /// Returns how long a login waits for these servers. The timeout is short if all of the servers are down and none
     /// of them has ever been slow to respond.
     pub(crate) fn login_timeout<S>(&self, servers: &[(ServerKey, S)], now: Instant) -> Duration {
-        let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
         let is_down = |(name, _): &(ServerKey, S)| {
-            records.get(name).is_some_and(|record| record.is_down(now) && !record.is_slow)
+            self.timeouts.recent_failures(&name.id, now) >= TIMEOUTS_UNTIL_DOWN
+                && !self.slow.lock().contains(&name.id)
         };
         if servers.iter().all(is_down) { SHORT_TIMEOUT } else { Duration::MAX }
     }
 
     pub(crate) fn down_count(&self, now: Instant) -> usize {
-        let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
-        records.values().filter(|record| record.is_down(now)).count()
+        self.timeouts.count(TIMEOUTS_UNTIL_DOWN, now)
     }
 
     /// Tries the servers in order until one gives a final reply, and records timeouts.
@@ -171,42 +170,24 @@ impl ServerHealth {
     }
 
     fn record_response(&self, name: &ServerKey, sent_at: Instant, now: Instant) {
-        let mut records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
-        let before = records.remove(name).unwrap_or_default();
-        if before.is_slow || now >= sent_at + SHORT_TIMEOUT {
-            records.insert(name.clone(), HealthRecord { is_slow: true, ..HealthRecord::default() });
+        self.timeouts.clear(&name.id);
+        if now >= sent_at + SHORT_TIMEOUT {
+            let mut slow = self.slow.lock();
+            if slow.len() >= SLOW_SERVERS_MAX {
+                slow.clear();
+            }
+            slow.insert(name.id.clone());
         }
     }
 
-    /// Records that a request sent at `sent_at` timed out. Timeouts of concurrent requests count as a single timeout.
     fn record_timeout(&self, name: &ServerKey, sent_at: Instant, now: Instant) {
-        let mut records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
-        if records.len() >= SERVERS_MAX {
-            records.retain(|_, record| record.is_recent(now));
+        if !self.timeouts.is_failing(&name.id, sent_at) {
+            self.timeouts.clear(&name.id);
         }
-        let before = records.get(name).copied().unwrap_or_default();
-        if before.last_timeout.is_some_and(|timed_out_at| sent_at < timed_out_at) {
-            return;
-        }
-        let count = if before.is_recent(sent_at) { before.consecutive_timeouts.saturating_add(1) } else { 1 };
-        if count == TIMEOUTS_UNTIL_DOWN {
+        if self.timeouts.record_failure(&name.id, sent_at, now) == Some(TIMEOUTS_UNTIL_DOWN) {
             let server = &name.address;
             tracing::warn!(server, "server is unresponsive, using a shorter timeout until it recovers");
         }
-        records.insert(
-            name.clone(),
-            HealthRecord { last_timeout: Some(now), consecutive_timeouts: count, ..before },
-        );
-    }
-}
-
-impl HealthRecord {
-    fn is_recent(&self, now: Instant) -> bool {
-        self.last_timeout.is_some_and(|timed_out_at| now < timed_out_at + RESET_AFTER)
-    }
-
-    fn is_down(&self, now: Instant) -> bool {
-        self.consecutive_timeouts >= TIMEOUTS_UNTIL_DOWN && self.is_recent(now)
     }
 }
 

@@ -1,8 +1,7 @@
-//! Outgoing OTP messages: provider failover and message templates.
+//! Outgoing OTP messages: their providers, recipients and templates.
 //!
 //! The policies that configure them are evaluated in [`crate::decide::messages::compose`].
 
-pub mod failover;
 pub mod phone_number;
 pub mod provider_class;
 pub mod template;
@@ -14,6 +13,9 @@ use std::sync::Arc;
 use self::phone_number::NumberError;
 use self::template::Content;
 use crate::user::{ProviderName, TransactionId};
+
+/// An error that does not say whom it concerns is attributed to the account once this many recipients in a row get one.
+pub const REPEATED_ERROR_RECIPIENTS: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Urgency {

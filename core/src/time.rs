@@ -1,6 +1,5 @@
-//! Timestamps, dates, time zones and retry delays. Time is always passed in; this crate never reads a clock.
+//! Timestamps, dates and time zones. Time is always passed in; this crate never reads a clock.
 
-pub mod backoff;
 pub mod time_zone;
 pub mod validity_date;
 

@@ -1,5 +1,7 @@
 //! Answers the questions about passwords, at a directory or by hashing.
 
+use std::time::{Duration, Instant};
+
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 use tessera_core::algo::foreign_hash::ForeignHash;
@@ -15,7 +17,18 @@ use crate::password::{PasswordVerdict, check_hash, find_problem};
 use crate::resolver::PasswordCheck;
 use crate::{admin_password, foreign_hash};
 
+/// How long a failed password check is remembered if no other follows it.
+pub(super) const FORGET_FAILURE_AFTER: Duration = Duration::from_secs(300);
+
 impl Connectors {
+    pub(super) fn password_check_health(&self, resolver: &ResolverRef) -> Answer {
+        if self.password_failures.is_failing(resolver.spec.as_str(), Instant::now()) {
+            Answer::Unavailable("the latest password check failed".to_owned())
+        } else {
+            Answer::Loaded
+        }
+    }
+
     pub(super) async fn check_password(
         &self,
         ticket: &Ticket,
@@ -32,7 +45,12 @@ impl Connectors {
         let opened = self.resolver(resolver, keyring).await?;
         let call = || opened.check_password(id, password);
         let check = self.directories.call(resolver, CallKind::PasswordCheck, ticket, call).await?;
-        self.password_health.record(&resolver.spec, check.is_ok());
+        if check.is_ok() {
+            self.password_failures.clear(resolver.spec.as_str());
+        } else {
+            let now = Instant::now();
+            self.password_failures.record_failure(resolver.spec.as_str(), now, now);
+        }
         let verdict = match check? {
             PasswordCheck::Decided(verdict) => verdict,
             PasswordCheck::Hash(source, stored) => {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
-use tessera_core::message::failover::REPEATED_ERROR_RECIPIENTS;
+use tessera_core::message::REPEATED_ERROR_RECIPIENTS;
 use tessera_core::message::{OutgoingMessage, ProviderRef};
 use tessera_core::record::{Channel, ProviderV1};
 use tessera_core::user::ProviderName;

@@ -26,7 +26,6 @@ mod password_version;
 mod roster;
 mod search;
 mod service_connection;
-mod unresponsive_servers;
 mod windows_names;
 
 use std::collections::BTreeMap;

@@ -12,7 +12,6 @@ mod delivery;
 mod enrollment;
 mod exclusions;
 mod expired_tokens;
-mod failover;
 mod first_login;
 mod forward;
 mod gettoken;

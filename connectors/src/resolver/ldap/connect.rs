@@ -19,15 +19,16 @@ use tokio::time::timeout;
 use super::bind_pool::BindPool;
 use super::config::LdapConfig;
 use super::error::{is_server_result, reason, to_failure};
-use super::happy_eyeballs::Addresses;
+use super::happy_eyeballs::{Addresses, PendingAttempts, record_unresponsive};
 use super::password_policy;
-use super::unresponsive_servers::{PendingAttempts, UnresponsiveServers};
 use crate::resolver::failure_cause::io_failure;
 use crate::resolver::hedge::hedged;
+use crate::server_list::ServerList;
 use crate::tls::{self, Trust, TrustError};
 
 /// Minimum timeout for a user's bind. If the caller gives up earlier, that does not count against the server.
 const BIND_TIME_MIN: Duration = Duration::from_secs(1);
+const FORGET_TIMEOUT_AFTER: Duration = Duration::from_secs(20);
 /// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 32;
 /// A placeholder host name that replaces IPv6 addresses in URLs, because the LDAP library treats their square brackets
@@ -76,7 +77,8 @@ pub(super) struct Connector {
     tls: Option<Arc<ClientConfig>>,
     /// TLS configurations for servers that are specified by IPv6 address.
     tls_by_address: BTreeMap<Ipv6Addr, Arc<ClientConfig>>,
-    unresponsive: UnresponsiveServers,
+    /// These addresses are tried last. They are never skipped, because one may have recovered while all others are down.
+    unresponsive: ServerList,
     bind_pool: BindPool<(Ldap, Endpoint)>,
 }
 
@@ -124,7 +126,7 @@ impl Connector {
             verify_certificates: should_verify,
             tls,
             tls_by_address,
-            unresponsive: UnresponsiveServers::default(),
+            unresponsive: ServerList::new(|_| FORGET_TIMEOUT_AFTER),
             bind_pool: BindPool::new(),
         })
     }
@@ -190,8 +192,7 @@ impl Connector {
 
     fn take_pooled(&self, uri: &str) -> Option<(Ldap, Endpoint)> {
         let (mut ldap, endpoint) = self.bind_pool.take(uri)?;
-        let is_usable =
-            !ldap.is_closed() && !self.unresponsive.is_unresponsive(&endpoint.address, Instant::now());
+        let is_usable = !ldap.is_closed() && !self.unresponsive.is_failing(&endpoint.address, Instant::now());
         is_usable.then_some((ldap, endpoint))
     }
 
@@ -203,9 +204,8 @@ impl Connector {
 
     /// Records a timeout at one address. Returns true if the server has other addresses worth trying.
     pub(super) fn record_timeout(&self, endpoint: &Endpoint, sent_at: Instant) -> bool {
-        let now = Instant::now();
-        self.unresponsive.record_timeout(&endpoint.address, sent_at, now);
-        endpoint.all.iter().any(|address| !self.unresponsive.is_unresponsive(address, now))
+        record_unresponsive(&self.unresponsive, &endpoint.address, sent_at);
+        endpoint.all.iter().any(|address| !self.unresponsive.is_failing(address, Instant::now()))
     }
 
     /// Resolves the host name and tries its addresses until one succeeds.
@@ -244,8 +244,9 @@ impl Connector {
     where
         F: Future<Output = Result<T, ResolverFailure>>,
     {
-        let named = addresses.into_iter().map(|address| (address.to_string(), address)).collect();
-        let ordered = self.unresponsive.sort_by_health(named, Instant::now());
+        let mut ordered: Vec<_> =
+            addresses.into_iter().map(|address| (address.to_string(), address)).collect();
+        ordered.sort_by_cached_key(|(name, _)| self.unresponsive.recent_failures(name, Instant::now()));
         let all: Vec<String> = ordered.iter().map(|(name, _)| name.clone()).collect();
         let waiting = PendingAttempts::new(&self.unresponsive);
         let addresses = Mutex::new(Addresses::new(ordered, limit, &waiting));

@@ -4,20 +4,21 @@
 //! section 5, the next address is tried as soon as one refuses the connection or after a short delay. Earlier attempts
 //! keep running.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::net::SocketAddr;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
+use parking_lot::Mutex;
 use tessera_core::resolver::failure::ResolverFailure;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use super::unresponsive_servers::PendingAttempts;
 use crate::resolver::failure_cause::io_failure;
+use crate::server_list::ServerList;
 
 /// Delay before trying the next address in parallel. It is reduced if there are many addresses.
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
@@ -73,5 +74,64 @@ impl<'a> Addresses<'a> {
 
     pub(super) fn into_error(self) -> Option<ResolverFailure> {
         self.first_error.as_ref().map(io_failure)
+    }
+}
+
+/// Attempts in progress. On drop, overdue attempts are recorded as failures, even if the request was cancelled.
+pub(super) struct PendingAttempts<'a> {
+    unresponsive: &'a ServerList,
+    /// The start and time limit of each attempt.
+    started: Mutex<BTreeMap<String, (Instant, Duration)>>,
+}
+
+impl<'a> PendingAttempts<'a> {
+    pub(super) fn new(unresponsive: &'a ServerList) -> Self {
+        Self { unresponsive, started: Mutex::default() }
+    }
+
+    fn begin(&self, address: &str, max_wait: Duration) {
+        self.started.lock().insert(address.to_owned(), (Instant::now(), max_wait));
+    }
+
+    pub(super) fn end(&self, address: &str, failed: bool) {
+        if let Some((sent_at, _)) = self.started.lock().remove(address).filter(|_| failed) {
+            record_unresponsive(self.unresponsive, address, sent_at);
+        } else {
+            self.unresponsive.clear(address);
+        }
+    }
+}
+
+impl Drop for PendingAttempts<'_> {
+    fn drop(&mut self) {
+        for (address, (sent_at, max_wait)) in self.started.get_mut().iter() {
+            if sent_at.elapsed() >= *max_wait {
+                record_unresponsive(self.unresponsive, address, *sent_at);
+            }
+        }
+    }
+}
+
+pub(super) fn record_unresponsive(list: &ServerList, server: &str, sent_at: Instant) {
+    if let Some(times) = list.record_failure(server, sent_at, Instant::now()) {
+        // Debug level only, because another server takes over.
+        tracing::debug!(server, times, "a directory server's address is unresponsive and will be tried last");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// If these timeouts were not recorded, the next request would wait for the same slow servers.
+    #[test]
+    fn overdue_attempts_count_as_timeouts_on_cancellation() {
+        let list = ServerList::new(|_| Duration::from_secs(3600));
+        let waiting = PendingAttempts::new(&list);
+        waiting.begin("a", Duration::ZERO);
+        waiting.begin("b", Duration::from_secs(3600));
+        drop(waiting);
+        let now = Instant::now();
+        assert!(list.is_failing("a", now) && !list.is_failing("b", now));
     }
 }

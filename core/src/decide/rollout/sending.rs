@@ -18,7 +18,7 @@ use crate::decide::stored::invitation_jobs::all_jobs;
 use crate::decide::tokens::link_issuer::{issuer_of_job, may_issue};
 use crate::decision::Stop;
 use crate::message::OutgoingMessage;
-use crate::message::failover::REPEATED_ERROR_RECIPIENTS;
+use crate::message::REPEATED_ERROR_RECIPIENTS;
 use crate::record::{InvitationFailure, InvitationJobV1, JobPhase, RecipientV1};
 use crate::state::StateRead;
 use crate::time::UnixMillis;

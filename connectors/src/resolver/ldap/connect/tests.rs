@@ -125,9 +125,10 @@ async fn every_address_is_tried() {
         let endpoint = bind_with_clock(&clock, &slapd, &connector, addresses, time).await.unwrap();
         assert_eq!(endpoint.address, good.to_string(), "{addresses:?}");
         // The working address is now tried first.
-        let named = addresses.iter().map(|address| (address.to_string(), *address)).collect();
-        let order = connector.unresponsive.sort_by_health(named, Instant::now());
-        assert_eq!((order[0].1, order.len()), (good, addresses.len()));
+        let failures = |address: &&SocketAddr| {
+            connector.unresponsive.recent_failures(&address.to_string(), Instant::now())
+        };
+        assert_eq!(addresses.iter().min_by_key(failures), Some(&good));
     }
 }
 
