@@ -5,6 +5,7 @@ mod external;
 mod redact;
 mod sinks;
 mod store;
+mod text;
 
 use http::header::HeaderValue;
 use prometheus::TextEncoder;
@@ -28,11 +29,12 @@ pub(crate) const METRICS: Doc = Doc::new(
 pub(crate) async fn metrics(call: Call) -> Result<Reply, Failure> {
     let mut families = call.shared.metrics.registry.gather();
     families.extend(call.shared.node.metrics().registry().gather());
+    families.extend(call.shared.node.store().metrics());
     let mut text = String::new();
     if let Err(error) = TextEncoder::new().encode_utf8(&families, &mut text) {
         tracing::warn!(%error, "failed to encode metrics");
     }
-    store::write(&mut text, &call);
+    store::write(&mut text, &call.shared.node);
     let has_api_key = call.caller.administrator.is_some();
     external::write(&mut text, &call, has_api_key);
     sinks::write(&mut text, &call.shared.node, has_api_key).await;

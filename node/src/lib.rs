@@ -26,9 +26,7 @@ mod request;
 mod upgrade;
 /// Store types that the front ends need.
 pub mod store {
-    pub use tessera_raft::cluster::{
-        AuditLogHead, Distribution, LocalStatus, NodeStatus, Role, StoreMetrics,
-    };
+    pub use tessera_raft::cluster::{AuditLogHead, LocalStatus, NodeStatus, Role};
 }
 pub mod telemetry;
 

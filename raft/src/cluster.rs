@@ -42,13 +42,12 @@ use crate::replica::raft_handle::{is_running, server_metrics, wait_until};
 use crate::replica::state_machine::AppliedPosition;
 use crate::transport::tls::PeerTls;
 
-pub use self::status::{LocalStatus, NodeStatus, Role, StoreDistributions, StoreMetrics};
+pub use self::status::{LocalStatus, NodeStatus, Role};
 pub use crate::audit_log::{AuditLogError, AuditLogHead, ChainError, ChainHash};
 pub use crate::config::{InvalidConfig, NodeTls, SnapshotPolicy};
 pub use crate::consensus::divergence_check::{ComparedState, StateCheckpoint};
 pub use crate::consensus::membership::{ClusterError, MAX_PROMOTION_LAG};
 pub use crate::consensus::proposer::CommitError;
-pub use crate::diagnostics::histogram::Distribution;
 pub use crate::format::type_config::Member;
 pub use crate::integrity::audit_log_repair::LostRows;
 pub use crate::state::State;
@@ -161,7 +160,7 @@ impl Store {
         inner.counters.commits.fetch_add(1, Ordering::Relaxed);
         let started = Instant::now();
         let result = inner.sessions.commit(txn, deadline.min(started + inner.config.commit_timeout)).await;
-        inner.counters.latency.add_duration(started.elapsed());
+        inner.counters.latency.histogram.observe(started.elapsed().as_secs_f64());
         let counter = match &result {
             Ok(Outcome::Conflict(..)) => &inner.counters.conflicts,
             Ok(Outcome::Duplicate(_)) => &inner.counters.duplicates,

@@ -8,7 +8,7 @@ use tessera_api_http::call::Call;
 use tessera_core::decide::system::doctor::{Finding, Severity};
 use tessera_node::RunError;
 
-use super::store::{MetricType, write_family_header, write_sample};
+use super::text::{write_family_header, write_sample};
 
 const NAME: &str = "doctor_findings";
 const HEALTH_INTERVAL: Duration = Duration::from_secs(5);
@@ -81,7 +81,7 @@ pub(crate) fn write(text: &mut String, call: &Call, has_api_key: bool) {
         counts.entry((finding.code, finding.severity)).or_insert((0, fix)).0 += 1;
     }
     let help = "Findings of tessera doctor that need no directory, with their fix. The code is unchecked until the checks have run.";
-    write_family_header(text, NAME, MetricType::Gauge, help);
+    write_family_header(text, NAME, "gauge", help);
     for ((code, severity), (count, fix)) in counts {
         let (severity, fix) = (severity.name(), fix.replace(['"', '\\', '\n'], " "));
         write_sample(text, NAME, &[("code", &code), ("severity", &severity), ("fix", &fix)], count);

@@ -3,7 +3,7 @@
 use tessera_core::decide::system::sinks::cursor;
 use tessera_node::Node;
 
-use super::store::{MetricType, write_family_header, write_sample};
+use super::text::{write_family_header, write_sample};
 
 const LAG: &str = "sink_lag_seconds";
 const FAILING: &str = "sink_failing";
@@ -17,23 +17,15 @@ pub(crate) async fn write(text: &mut String, node: &Node, show_names: bool) {
             cursors.push((label, cursor::read(&*node.store().view(), name)));
         }
     }
-    write_family_header(
-        text,
-        LAG,
-        MetricType::Gauge,
-        "Age of the oldest audit log entry that is still waiting for an event sink.",
-    );
+    let help = "Age of the oldest audit log entry that is still waiting for an event sink.";
+    write_family_header(text, LAG, "gauge", help);
     for (label, cursor) in &cursors {
         if let Some(seconds) = node.sink_lag_seconds(cursor.position).await {
             write_sample(text, LAG, &[("sink", label)], seconds);
         }
     }
-    write_family_header(
-        text,
-        FAILING,
-        MetricType::Gauge,
-        "1 if the last delivery to an event sink failed. Syslog has no acknowledgements, so 0 does not prove delivery.",
-    );
+    let help = "1 if the last delivery to an event sink failed. Syslog has no acknowledgements, so 0 does not prove delivery.";
+    write_family_header(text, FAILING, "gauge", help);
     for (label, cursor) in &cursors {
         write_sample(text, FAILING, &[("sink", label)], u8::from(cursor.failure.is_some()));
     }

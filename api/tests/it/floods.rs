@@ -12,6 +12,7 @@ use tessera_core::algo::radius::dictionary::USER_NAME;
 use tessera_core::algo::radius::{ACCESS_REJECT, ACCESS_REQUEST, PacketBuilder};
 use tokio::sync::watch;
 
+use crate::metrics::raft_metric;
 use crate::oidc::client::Client;
 use crate::server::{Admin, OTPS, Server, TEST_TIMEOUT, TestResponse, form_request};
 
@@ -66,7 +67,7 @@ impl<'a> CommitMeter<'a> {
     }
 
     fn commits(server: &Server) -> u64 {
-        server.node.store().metrics().commits
+        raft_metric(server, "commits_total")
     }
 
     #[track_caller]

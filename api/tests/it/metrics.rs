@@ -128,15 +128,22 @@ const BACKGROUND_METRICS: [&str; 4] = [
 /// of a login. Free disk space also depends on other processes.
 const SIZE_ROUNDING_STEP: u64 = 65_536;
 
+/// Returns the value of the store's counter or gauge `tessera_raft_{name}`.
+pub(crate) fn raft_metric(server: &Server, name: &str) -> u64 {
+    let text = prometheus::TextEncoder::new().encode_to_string(&server.node.store().metrics()).unwrap();
+    let prefix = format!("tessera_raft_{name} ");
+    text.lines().find_map(|line| line.strip_prefix(&prefix)).unwrap().parse().unwrap()
+}
+
 /// Waits until the Raft metrics show the latest log index. They are updated only after the reply is sent.
 async fn wait_for_raft_metrics(server: &Server) {
     let (store, began) = (server.node.store(), Instant::now());
     loop {
-        let (numbers, status) = (store.metrics(), store.status());
+        let numbers @ [applied_index, log_entries] =
+            ["applied_index", "log_entries"].map(|name| raft_metric(server, name));
+        let status = store.status();
         // No log entries have been purged, and indices start at 0.
-        if [numbers.applied_index, status.applied_index, status.last_log_index]
-            == [numbers.log_entries - 1; 3]
-        {
+        if [applied_index, status.applied_index, status.last_log_index] == [log_entries - 1; 3] {
             return;
         }
         assert!(began.elapsed() < TEST_TIMEOUT, "{numbers:?} {status:?}");

@@ -1,9 +1,8 @@
-//! Status and metrics types.
+//! Status types.
 
 use std::collections::BTreeMap;
 
 use crate::consensus::divergence_check::StateCheckpoint;
-use crate::diagnostics::histogram::Distribution;
 use crate::format::type_config::Member;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,89 +110,4 @@ impl NodeStatus {
     pub const fn is_healthy(&self) -> bool {
         self.is_live() && !self.diverged && !self.behind
     }
-}
-
-/// Counters and gauges for monitoring. Counters are cumulative since startup.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct StoreMetrics {
-    /// Batches proposed by this node as leader.
-    pub batches: u64,
-    /// Total number of commands in the proposed batches.
-    pub batch_commands: u64,
-    /// Total size of the proposed batches.
-    pub batch_bytes: u64,
-    /// Number of commands waiting in the proposal queue.
-    pub queued: u64,
-    /// Commands rejected because the queue was full.
-    pub refused: u64,
-    /// Commands whose batch had an unknown outcome.
-    pub unknown_outcomes: u64,
-    /// Time from proposing the last batch to receiving its replies.
-    pub last_batch_micros: u64,
-    /// Maximum batch latency since the metrics were last read.
-    pub batch_max_micros: u64,
-    /// Number of commits requested on this node.
-    pub commits: u64,
-    /// Commits rejected because their read set had changed.
-    pub conflicts: u64,
-    pub commit_failures: u64,
-    /// Duration of the last log fsync.
-    pub last_sync_micros: u64,
-    /// Maximum fsync duration since the metrics were last read.
-    pub sync_max_micros: u64,
-    /// Number of log fsyncs.
-    pub syncs: u64,
-    /// Bytes written to the write-ahead log.
-    pub log_bytes_written: u64,
-    /// Log entries that have not been purged.
-    pub log_entries: u64,
-    /// Total size of the unpurged log entries.
-    pub log_bytes: u64,
-    pub applied_index: u64,
-    /// Index of the last entry in the newest snapshot.
-    pub snapshot_index: u64,
-    pub records: u64,
-    pub audit_rows: u64,
-    /// Retried commits that were answered from the session's outcome cache.
-    pub duplicates: u64,
-    /// Forwarded commands for which the leader returned a result.
-    pub forwarded: u64,
-    pub forward_refused: u64,
-    pub forward_outcome_unknown: u64,
-    pub snapshots_built: u64,
-    /// Snapshots received from the leader.
-    pub snapshots_received: u64,
-    /// Time taken to build the last local snapshot.
-    pub snapshot_micros: u64,
-    /// Size of the last locally built snapshot.
-    pub snapshot_bytes: u64,
-    /// The last audit log row removed by retention.
-    pub audit_anchor: u64,
-    /// Number of the last audit log row before the first gap.
-    pub audit_contiguous_up_to: u64,
-    /// Audit log rows rejected because they did not match the hash chain.
-    pub audit_chain_mismatches: u64,
-    /// Failed audit log writes. They are retried.
-    pub audit_failures: u64,
-    /// Index of the newest checkpoint for which this node has a digest.
-    pub checkpoint_index: u64,
-    /// Time taken to compute the last digest, including pauses.
-    pub digest_micros: u64,
-    /// Number of members whose state differed from this node's in the last comparison.
-    pub diverged_nodes: u64,
-    /// Number of state digest comparisons that found a mismatch.
-    pub divergences: u64,
-}
-
-/// Histograms for monitoring, cumulative since startup.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StoreDistributions {
-    /// End-to-end latency of commits requested on this node.
-    pub commit_micros: Distribution,
-    /// Time from proposing a batch to receiving its replies.
-    pub batch_micros: Distribution,
-    /// Commands per batch.
-    pub batch_commands: Distribution,
-    /// Log fsync latency.
-    pub sync_micros: Distribution,
 }

@@ -21,7 +21,7 @@ use crate::consensus::election::ElectionTimers;
 use crate::consensus::membership::MembershipManager;
 use crate::consensus::proposer::Proposer;
 use crate::consensus::read_index::ReadIndexBatcher;
-use crate::diagnostics::histogram::Histogram;
+use crate::diagnostics::histogram::Latency;
 use crate::format::format_level::VERSION;
 use crate::format::type_config::{ClusterId, Member, Membership, NodeId};
 use crate::proto;
@@ -82,7 +82,7 @@ pub(crate) struct CommitCounters {
     pub(crate) conflicts: AtomicU64,
     pub(crate) duplicates: AtomicU64,
     pub(crate) failures: AtomicU64,
-    pub(crate) latency: Histogram,
+    pub(crate) latency: Latency,
 }
 
 impl NodeContext {

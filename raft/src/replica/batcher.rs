@@ -20,7 +20,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::concurrency::coalescing_queue::{PushError, Reader, WakeGuard, Writer, queue};
 use crate::diagnostics::fault_injection::{self, Step};
-use crate::diagnostics::histogram::{self, Histogram, Latency};
+use crate::diagnostics::histogram::{BatchSizes, Latency};
 use crate::format::batch::{Batch, CommandReply};
 use crate::format::codec;
 use crate::format::format_level::COMPRESSION_LEVEL;
@@ -107,7 +107,7 @@ pub(crate) struct BatchCounters {
     pub(crate) refused: AtomicU64,
     pub(crate) unknown_outcomes: AtomicU64,
     pub(crate) latency: Latency,
-    pub(crate) sizes: Histogram,
+    pub(crate) sizes: BatchSizes,
 }
 
 /// Handle for submitting commands to the proposal queue.
@@ -135,8 +135,7 @@ impl Batcher {
     pub(crate) fn start(raft: &Raft, clock: Arc<Clock>, health: Arc<Health>) -> Self {
         let (queue, proposals) = queue(QUEUE_CAPACITY);
         let permits = Arc::new(Semaphore::new(IN_FLIGHT_MAX.into()));
-        let sizes = Histogram::new(&histogram::BATCH_SIZE_BUCKETS);
-        let counters = Arc::new(BatchCounters { sizes, ..BatchCounters::default() });
+        let counters = Arc::new(BatchCounters::default());
         let worker = Worker {
             raft: raft.clone(),
             clock,
@@ -254,7 +253,7 @@ impl Worker {
         let started = Instant::now();
         let (commands, responders): (Vec<_>, Vec<_>) =
             proposals.into_iter().map(|proposal| (proposal.command, proposal.responder)).unzip();
-        self.counters.sizes.add(u64::try_from(commands.len()).unwrap_or(u64::MAX));
+        self.counters.sizes.0.observe(commands.len() as f64);
         let payload = match (Batch { time: self.clock.now(), commands }).encode() {
             Ok(payload) if self.health.format_level() >= COMPRESSION_LEVEL => payload.compressed(),
             Ok(payload) => payload,

@@ -110,7 +110,7 @@ impl WalMetrics {
     /// Returns the number of fsyncs since the log was opened.
     #[must_use]
     pub fn syncs(&self) -> u64 {
-        self.syncs.histogram.read().count
+        self.syncs.histogram.get_sample_count()
     }
 
     /// Returns the number of record bytes written since the log was opened.

@@ -9,7 +9,7 @@ use tessera_raft::audit_log::{AuditLog, next_chain_hash};
 use tessera_raft::cluster::{AuditLogHead, ChainError, Store};
 
 use crate::support::{
-    TestCluster, assert_committed, commit_each, commit_with_retry, set, short_log_policy, wait_until,
+    TestCluster, assert_committed, commit_each, commit_with_retry, metric, set, short_log_policy, wait_until,
 };
 
 /// Size of a row's hash and length. A block starts with a `u16` part count, followed by the rows.
@@ -141,7 +141,7 @@ async fn retention_applies_to_all_nodes_including_offline_ones() {
     let audit_log = nodes.data_dir(offline).join("history");
     std::fs::rename(&audit_log, audit_log.with_file_name("history.bad")).unwrap();
     leader.snapshot().await.unwrap();
-    wait_until("the log is purged", || leader.metrics().log_entries < 20).await;
+    wait_until("the log is purged", || metric(&leader, "log_entries") < 20).await;
     let restarted = nodes.start(offline).await;
     nodes.converged_state().await;
     wait_until("the rows are fetched from the others", || {

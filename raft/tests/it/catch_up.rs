@@ -8,7 +8,7 @@ use tessera_raft::config::SnapshotPolicy;
 use tokio::task::JoinSet;
 
 use crate::support::{
-    TestCluster, assert_committed, commit_each, counter, set, short_log_policy, wait_until,
+    TestCluster, assert_committed, commit_each, counter, metric, set, short_log_policy, wait_until,
 };
 
 #[tokio::test(flavor = "multi_thread")]
@@ -47,7 +47,7 @@ async fn follower_restored_from_an_older_copy_is_reported_and_catches_up() {
         nodes.kill(follower).await;
         if is_log_purged {
             leader.snapshot().await.unwrap();
-            wait_until("the log is purged", || leader.metrics().log_entries < 10).await;
+            wait_until("the log is purged", || metric(&leader, "log_entries") < 10).await;
         }
         let restored = nodes.start_with(follower, older).await;
         wait_until("the follower has caught up", || counter(&*restored.view(), "t") == 20).await;
@@ -95,7 +95,7 @@ async fn assert_catches_up(transactions: u64, concurrency: u64) {
     wait_until("the entries that the node needs are purged", || {
         let status = leader.status();
         status.snapshot_index > 0
-            && status.last_log_index.saturating_sub(leader.metrics().log_entries) > index_before
+            && status.last_log_index.saturating_sub(metric(&leader, "log_entries")) > index_before
     })
     .await;
 
@@ -105,7 +105,8 @@ async fn assert_catches_up(transactions: u64, concurrency: u64) {
     for writer in 0..concurrency {
         assert_eq!(counter(&*restarted.view(), &writer.to_string()), transactions / concurrency);
     }
-    wait_until("the node has received a snapshot", || restarted.metrics().snapshots_received > 0).await;
+    wait_until("the node has received a snapshot", || metric(&restarted, "snapshots_received_total") > 0)
+        .await;
     let rows = state.audit_head().number;
     let audit_log = restarted.audit_log();
     wait_until("the missing audit log rows are fetched", || {

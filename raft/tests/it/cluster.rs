@@ -8,7 +8,7 @@ use tessera_raft::cluster::{ClusterError, CommitError, Role, Store};
 use tokio::time::Instant;
 
 use crate::support::{
-    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, counter, increment, set, short_log_policy,
+    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, counter, increment, metric, set, short_log_policy,
     usage_key, use_quick_elections, wait_all_reachable, wait_until,
 };
 
@@ -168,7 +168,7 @@ async fn lagging_node_receives_snapshot_and_audit_log() {
         store.wait_applied(last, Instant::now() + TEST_TIMEOUT).await.unwrap();
         store.snapshot().await.unwrap();
         wait_until("the node has a snapshot and purged its log", || {
-            store.status().snapshot_index >= 50 && store.metrics().log_entries < 20
+            store.status().snapshot_index >= 50 && metric(&store, "log_entries") < 20
         })
         .await;
     }

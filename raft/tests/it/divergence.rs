@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 use crate::support::{
     CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, barrier_with_retry, commit_each, commit_with_retry,
-    counter, set, short_log_policy, usage_key, use_quick_elections, wait_all_reachable, wait_until,
+    counter, metric, set, short_log_policy, usage_key, use_quick_elections, wait_all_reachable, wait_until,
 };
 
 /// ID of the records section in a snapshot file.
@@ -107,7 +107,7 @@ async fn identical_states_match_at_every_checkpoint() {
         TestCluster::bootstrap(3, |config| config.checkpoint_interval = Duration::from_millis(300)).await;
     assert_committed(nodes.get(1).commit(set("t", 1)).await);
     wait_until("checkpoints are created automatically", || {
-        nodes.all().iter().all(|store| store.metrics().checkpoint_index > 0)
+        nodes.all().iter().all(|store| metric(store, "checkpoint_index") > 0)
     })
     .await;
     let follower = nodes.get(nodes.any_follower().await);
@@ -122,7 +122,7 @@ async fn identical_states_match_at_every_checkpoint() {
         follower.checkpoints().last().is_some_and(|newest| newest.digest == follower.view().digest())
     })
     .await;
-    assert!(nodes.all().iter().all(|store| store.metrics().divergences == 0));
+    assert!(nodes.all().iter().all(|store| metric(store, "divergences_total") == 0));
 }
 
 #[tokio::test]
@@ -206,7 +206,7 @@ async fn altered_node_is_detected_and_reported() {
         assert!(state.checkpoint.is_some());
     }
     assert_eq!(nodes.get(leader).status().diverged_from, [victim]);
-    assert_eq!(nodes.get(leader).metrics().diverged_nodes, 1);
+    assert_eq!(metric(&nodes.get(leader), "diverged_nodes"), 1);
     // Every node runs its own comparison, including the altered one.
     wait_until("the node sees that it differs from both others", || {
         nodes.get(victim).status().diverged_from.len() == 2

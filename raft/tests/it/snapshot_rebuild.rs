@@ -3,14 +3,14 @@
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
-use crate::support::{TestCluster, commit_each, counter, short_log_policy, wait_until};
+use crate::support::{TestCluster, commit_each, counter, metric, short_log_policy, wait_until};
 
 /// Takes a snapshot, waits until the log before it is purged, and returns the file.
 async fn take_snapshot(nodes: &TestCluster, node: u64) -> PathBuf {
     let store = nodes.get(node);
     commit_each(&store, "t", 1..=20).await;
     store.snapshot().await.unwrap();
-    wait_until("the log is purged", || store.metrics().log_entries < 10).await;
+    wait_until("the log is purged", || metric(&store, "log_entries") < 10).await;
     fs::read_dir(nodes.data_dir(node).join("snapshots")).unwrap().next().unwrap().unwrap().path()
 }
 
@@ -40,7 +40,7 @@ async fn follower_catches_up_although_the_leaders_snapshot_is_corrupt_or_missing
 async fn lost_snapshot_is_rebuilt_before_a_restart_needs_it() {
     let mut nodes = TestCluster::bootstrap(1, |config| config.snapshot = short_log_policy()).await;
     fs::remove_dir_all(take_snapshot(&nodes, 1).await.parent().unwrap()).unwrap();
-    wait_until("the snapshot is rebuilt", || nodes.get(1).metrics().snapshots_built > 1).await;
+    wait_until("the snapshot is rebuilt", || metric(&nodes.get(1), "snapshots_total") > 1).await;
     nodes.kill(1).await;
     assert_eq!(counter(&*nodes.start(1).await.view(), "t"), 20);
 }

@@ -408,3 +408,10 @@ impl Drop for FrozenRuntime {
         self.0.1.notify_all();
     }
 }
+
+/// Returns the value of the store's counter or gauge `tessera_raft_{name}`.
+pub(crate) fn metric(store: &Store, name: &str) -> u64 {
+    let text = prometheus::TextEncoder::new().encode_to_string(&store.metrics()).unwrap();
+    let prefix = format!("tessera_raft_{name} ");
+    text.lines().find_map(|line| line.strip_prefix(&prefix)).unwrap().parse().unwrap()
+}
