@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use http_auth::{ChallengeParser, ParamValue};
 use md5::Md5;
 use sha2::{Digest, Sha256};
 
@@ -38,7 +39,7 @@ impl Algorithm {
 }
 
 /// A parsed `WWW-Authenticate` challenge.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Challenge {
     parameters: Vec<(String, String)>,
 }
@@ -117,52 +118,15 @@ pub(super) fn authorization_header(
     all.iter().find_map(|challenge| challenge.answer(login, target, client_nonce))
 }
 
-/// Parses the digest challenges in a header. Commas separate both challenges and their parameters.
+/// Parses the digest challenges in a header, up to its first syntax error.
 pub(super) fn parse_challenges(header: &str) -> Vec<Challenge> {
-    let mut found = Vec::new();
-    let mut current: Option<Challenge> = None;
-    for part in split_at_commas(header) {
-        let (name, value) = part.split_once('=').unwrap_or((part, ""));
-        // The scheme precedes the first parameter.
-        let name = match name.trim().split_once(char::is_whitespace) {
-            Some((scheme, name)) => {
-                found.extend(current.take());
-                current = scheme.eq_ignore_ascii_case("digest").then(Challenge::default);
-                name.trim()
-            }
-            None => name.trim(),
-        };
-        if let Some(challenge) = &mut current {
-            challenge.parameters.push((name.to_ascii_lowercase(), unquote(value.trim())));
-        }
-    }
-    found.extend(current);
-    found
-}
-
-/// Splits at commas outside quoted strings.
-fn split_at_commas(header: &str) -> impl Iterator<Item = &str> {
-    let (mut is_quoted, mut is_escaped) = (false, false);
-    header.split(move |ch| {
-        let starts_escape = is_quoted && !is_escaped && ch == '\\';
-        if ch == '"' && !is_escaped {
-            is_quoted = !is_quoted;
-        }
-        is_escaped = starts_escape;
-        ch == ',' && !is_quoted
-    })
-}
-
-fn unquote(value: &str) -> String {
-    let Some(inner) = value.strip_prefix('"').and_then(|value| value.strip_suffix('"')) else {
-        return value.to_owned();
-    };
-    let mut chars = inner.chars();
-    let mut text = String::with_capacity(inner.len());
-    while let Some(ch) = chars.next() {
-        text.extend(if ch == '\\' { chars.next() } else { Some(ch) });
-    }
-    text
+    let parameter =
+        |(name, value): &(&str, ParamValue<'_>)| (name.to_ascii_lowercase(), value.to_unescaped());
+    ChallengeParser::new(header)
+        .map_while(Result::ok)
+        .filter(|challenge| challenge.scheme.eq_ignore_ascii_case("digest"))
+        .map(|challenge| Challenge { parameters: challenge.params.iter().map(parameter).collect() })
+        .collect()
 }
 
 #[cfg(test)]
