@@ -16,9 +16,10 @@ mod ticket;
 
 use std::ops::RangeInclusive;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::Poll;
 
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 
@@ -115,7 +116,7 @@ impl Gate {
     pub(crate) async fn enter_as(&self, sender: Sender, ticket: &Ticket) -> Result<Permit, TurnedAway> {
         let now = Instant::now();
         let place = {
-            let mut state = self.state();
+            let mut state = self.0.lock();
             if state.running < state.limit.get() {
                 state.running += 1;
                 ticket.record_admission();
@@ -141,10 +142,6 @@ impl Gate {
     fn permit(&self, grant: Grant) -> Permit {
         Permit { gate: self.clone(), grant, holds_slot: true }
     }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 /// A place in a gate's queue.
@@ -168,7 +165,7 @@ impl Place<'_> {
 
 impl Drop for Place<'_> {
     fn drop(&mut self) {
-        let mut state = self.gate.state();
+        let mut state = self.gate.0.lock();
         state.queue_of(self.sender).remove(self.sender, self.id);
         // The waiter was cancelled just as it got a slot.
         if self.granted.try_recv().is_ok() {
@@ -189,7 +186,7 @@ impl Permit {
     /// Frees the slot of work that failed because the resource has too much of it, and halves the limit.
     pub(crate) fn back_off(mut self) {
         self.holds_slot = false;
-        let mut state = self.gate.state();
+        let mut state = self.gate.0.lock();
         state.limit.halve();
         state.release(Instant::now());
     }
@@ -204,9 +201,9 @@ impl Permit {
         tokio::task::yield_now().await;
         let lent_at = Instant::now();
         self.holds_slot = false;
-        self.gate.state().release(lent_at);
+        self.gate.0.lock().release(lent_at);
         let output = work.await;
-        self.gate.state().running += 1;
+        self.gate.0.lock().running += 1;
         self.holds_slot = true;
         self.grant.at += lent_at.elapsed();
         output
@@ -218,7 +215,7 @@ impl Drop for Permit {
         if !self.holds_slot {
             return;
         }
-        let (now, mut state) = (Instant::now(), self.gate.state());
+        let (now, mut state) = (Instant::now(), self.gate.0.lock());
         let concurrency = self.grant.concurrency.max(state.running);
         state.limit.observe(concurrency, self.grant.found_idle, now.saturating_duration_since(self.grant.at));
         state.release(now);

@@ -5,9 +5,10 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tessera_core::record::{ResolverKind, ResolverV1};
 use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tessera_core::resolver::resolver_name::ResolverRef;
@@ -58,7 +59,7 @@ impl Directory {
     }
 
     fn is_busy(&self, kind: CallKind) -> bool {
-        is_recent(lock(&self.entrance(kind).health).last_answer) && is_recent(*lock(&self.last_crowded))
+        is_recent(self.entrance(kind).health.lock().last_answer) && is_recent(*self.last_crowded.lock())
     }
 }
 
@@ -89,7 +90,7 @@ impl Entrance {
     /// Makes a call, and records whether the directory answered.
     async fn observe<T>(&self, call: ResolverFuture<'_, T>) -> Result<T, ResolverError> {
         let result = call.await;
-        let mut health = lock(&self.health);
+        let mut health = self.health.lock();
         match result.as_ref().map_err(ResolverError::failure_cause) {
             Ok(_) => *health = Health { last_answer: Some(Instant::now()), last_timeout: None },
             Err(FailureCause::NoResponse) => health.last_timeout = Some(Instant::now()),
@@ -100,7 +101,7 @@ impl Entrance {
 
     /// Returns the time of the latest timeout if the directory is down.
     fn last_outage(&self) -> Option<Instant> {
-        let health = lock(&self.health);
+        let health = self.health.lock();
         health.last_timeout.filter(|_| !is_recent(health.last_answer))
     }
 }
@@ -129,7 +130,7 @@ impl DirectoryGates {
         let entrance = directory.entrance(kind);
         let permit = entrance.enter(ticket).await;
         if permit.is_err() || !ticket.waited().is_zero() {
-            *lock(&directory.last_crowded) = Some(Instant::now());
+            *directory.last_crowded.lock() = Some(Instant::now());
         }
         let Ok(permit) = permit else {
             return entrance.last_outage().map(|_| Err(outage(resolver))).ok_or(TurnedAway);
@@ -192,11 +193,11 @@ impl DirectoryGates {
     }
 
     fn known(&self, resolver: &ResolverRef) -> Option<Arc<Directory>> {
-        lock(&self.0).get(&resolver.spec).filter(|known| known.definition == resolver.definition).cloned()
+        self.0.lock().get(&resolver.spec).filter(|known| known.definition == resolver.definition).cloned()
     }
 
     fn directory(&self, resolver: &ResolverRef) -> Arc<Directory> {
-        let mut all = lock(&self.0);
+        let mut all = self.0.lock();
         if let Some(known) = all.get(&resolver.spec).filter(|known| known.definition == resolver.definition) {
             return Arc::clone(known);
         }
@@ -236,8 +237,4 @@ fn outage(resolver: &ResolverRef) -> ResolverError {
         cause: FailureCause::NoResponse,
         source: Arc::new(ResolverFailure::no_response("the server is not responding")),
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,9 +1,10 @@
 //! Cache of open resolvers.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tessera_core::record::ResolverV1;
 use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::user::ResolverSpec;
@@ -72,7 +73,7 @@ impl CachedResolver {
 impl ResolverCache {
     /// Returns the open resolver with exactly this definition.
     pub(crate) fn get(&self, requested: &ResolverRef, now: Instant) -> Option<Arc<dyn UserIdResolver>> {
-        let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.open.lock();
         let definitions = all.get_mut(&requested.spec)?;
         definitions.retain(|open| open.is_recently_used(now) || open.matches(requested));
         let cached = definitions.iter_mut().find(|open| open.matches(requested))?;
@@ -85,7 +86,7 @@ impl ResolverCache {
     /// Takes the lock for opening a resolver, so that concurrent requests do not each load all users into memory.
     pub(crate) async fn lock_for_open(&self, requested: &ResolverRef) -> OwnedMutexGuard<PendingLoad> {
         let lock = {
-            let mut locks = self.open_locks.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut locks = self.open_locks.lock();
             if locks.len() >= RESOLVERS_MAX {
                 locks.clear();
             }
@@ -95,7 +96,7 @@ impl ResolverCache {
     }
 
     pub(crate) fn put(&self, requested: &ResolverRef, resolver: Arc<dyn UserIdResolver>, now: Instant) {
-        let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.open.lock();
         if all.len() >= RESOLVERS_MAX {
             all.clear();
         }
@@ -114,7 +115,7 @@ impl ResolverCache {
 
     /// Returns the name and file fingerprint of each file-based resolver.
     pub(crate) fn fingerprints(&self) -> Vec<(String, u64)> {
-        let all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.open.lock();
         let current = |(spec, open): (&ResolverSpec, &Vec<CachedResolver>)| {
             let open = open.iter().max_by_key(|open| open.last_used)?;
             Some((spec.resolver().to_string(), open.resolver.fingerprint()?))

@@ -1,9 +1,10 @@
 //! Caches each resolver's roster, so that user lists and counts do not wait for the directory.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tessera_core::decision::facts::Answer;
 use tessera_core::record::ResolverV1;
 use tessera_core::resolver::resolver_name::ResolverRef;
@@ -89,7 +90,7 @@ impl RosterCache {
     }
 
     fn loader(&self, source: &ResolverRef) -> Loader {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         let is_valid =
             |loader: &&Loader| loader.definition == source.definition && !loader.requests.is_closed();
         if let Some(loader) = all.get(&source.spec).filter(is_valid) {
@@ -121,10 +122,7 @@ async fn serve(
     }
     drop(queue);
     if let Some(loaders) = loaders.upgrade() {
-        loaders
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .retain(|_, loader| !loader.requests.is_closed());
+        loaders.lock().retain(|_, loader| !loader.requests.is_closed());
     }
 }
 

@@ -4,9 +4,10 @@
 //! change to that definition. Negative results are never cached.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tessera_core::record::ResolverV1;
 use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::user::{ResolverSpec, UserEntry};
@@ -79,7 +80,7 @@ impl UserCache {
         lookup: &LookupKey,
         now: Instant,
     ) -> Option<Arc<UserEntry>> {
-        let mut users = self.users.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut users = self.users.lock();
         let Some(max_age) = resolver.max_age else {
             // The cache is disabled. Clear it, so that no stale entries reappear when it is enabled again.
             *users = Users::default();
@@ -103,7 +104,7 @@ impl UserCache {
         if resolver.max_age.is_none() {
             return;
         }
-        let mut users = self.users.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut users = self.users.lock();
         let key = (resolver.spec.clone(), lookup);
         let Some(user) = user else {
             users.remove(&key);
@@ -172,12 +173,12 @@ mod tests {
                 cache.put(&on, lookup(number), Some(&user), now);
             }
             assert!(cache.get(&on, &lookup(number), now).is_some());
-            let users = cache.users.lock().unwrap();
+            let users = cache.users.lock();
             assert!(users.entries.len() * 500_000 <= BYTES_MAX);
             assert_eq!(users.bytes, users.entries.len() * estimated_size(&user));
         }
         cache.put(&on, lookup(999), None, now);
-        let users = cache.users.lock().unwrap();
+        let users = cache.users.lock();
         assert_eq!(users.bytes, users.entries.len() * estimated_size(&user));
     }
 }

@@ -10,10 +10,11 @@ pub(crate) mod push_wait;
 
 use std::fmt;
 use std::path::Path;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use tessera_connectors::admission::Gate;
 use tessera_connectors::{ConnectorStatus, Connectors};
 use tessera_core::configuration::Configuration;
@@ -153,7 +154,7 @@ impl Node {
 
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut stopping = self.inner.stopping.subscribe();
-        let mut tasks = self.inner.tasks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tasks = self.inner.tasks.lock();
         tasks.spawn(async move {
             tokio::select! {
                 _ = stopping.wait_for(|stopping| *stopping) => {}
@@ -486,7 +487,7 @@ impl Node {
 
     /// Cancels the background tasks and waits until they have ended.
     pub(crate) async fn stop_tasks(&self) {
-        let mut tasks = std::mem::take(&mut *self.inner.tasks.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut tasks = std::mem::take(&mut *self.inner.tasks.lock());
         tasks.shutdown().await;
     }
 }

@@ -1,7 +1,8 @@
 //! Tracks how long a connection has been without a request.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 #[derive(Clone, Copy)]
 pub(crate) enum Phase {
@@ -14,13 +15,13 @@ pub(crate) struct Activity(pub(crate) Mutex<Phase>);
 
 impl Activity {
     pub(crate) fn set(&self, phase: Phase) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = phase;
+        *self.0.lock() = phase;
     }
 
     /// Completes once the connection has been idle for `limit`. Returns true if it has served a request.
     pub(crate) async fn wait_until_idle_for(&self, limit: Duration) -> bool {
         loop {
-            let phase = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let phase = *self.0.lock();
             let left = match phase {
                 Phase::New(since) | Phase::Idle(since) => limit.saturating_sub(since.elapsed()),
                 Phase::InRequest => limit,

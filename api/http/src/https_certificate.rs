@@ -1,7 +1,8 @@
 //! Loads the HTTPS certificates, selects one by host name, and replaces them after a renewal.
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
+use parking_lot::RwLock;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert, VerifierBuilderError, WebPkiClientVerifier};
@@ -32,13 +33,13 @@ struct Certificates {
 impl ResolvesServerCert for Certificates {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let requested = hello.server_name().unwrap_or_default();
-        let internal = self.internal_certificate.read().unwrap_or_else(PoisonError::into_inner);
+        let internal = self.internal_certificate.read();
         match internal
             .as_ref()
             .filter(|(hosts, _)| hosts.iter().any(|host| host.eq_ignore_ascii_case(requested)))
         {
             Some((_, key)) => Some(key.clone()),
-            None => Some(self.public_certificate.read().unwrap_or_else(PoisonError::into_inner).clone()),
+            None => Some(self.public_certificate.read().clone()),
         }
     }
 }
@@ -117,8 +118,7 @@ impl Tls {
     /// Replaces the certificate for internal clients, and the host names that select it. Fails like [`Self::renew`].
     pub fn renew_internal_certificate(&self, hosts: Vec<String>, internal: Pem<'_>) -> Result<(), TlsError> {
         let key = internal.key()?;
-        *self.certificates.internal_certificate.write().unwrap_or_else(PoisonError::into_inner) =
-            Some((hosts, key));
+        *self.certificates.internal_certificate.write() = Some((hosts, key));
         Ok(())
     }
 
@@ -128,7 +128,7 @@ impl Tls {
     /// Fails like [`Self::new`], leaving the previous certificate in use.
     pub fn renew(&self, public: Pem<'_>) -> Result<(), TlsError> {
         let key = public.key()?;
-        *self.certificates.public_certificate.write().unwrap_or_else(PoisonError::into_inner) = key;
+        *self.certificates.public_certificate.write() = key;
         Ok(())
     }
 }

@@ -14,11 +14,11 @@ pub(crate) mod writes;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use http::StatusCode;
 use http::header::{HeaderValue, RETRY_AFTER};
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::directory::user::UserParams;
@@ -239,7 +239,7 @@ impl FailureLimiter {
             && let Some(name) = request_key(path, params, user, configuration)
         {
             keys.push(name);
-            let aliases = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
+            let aliases = self.aliases.lock();
             keys.extend(aliases.get(&name));
         }
         keys
@@ -262,7 +262,7 @@ impl FailureLimiter {
     /// lookup.
     pub(crate) fn record_alias(&self, keys: &[LimitKey], user: LimitKey) {
         let Some(name) = keys.iter().find(|key| matches!(key, LimitKey::Name(_))) else { return };
-        let mut aliases = self.aliases.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut aliases = self.aliases.lock();
         if aliases.len() >= TRACKED_KEYS_MAX {
             aliases.clear();
         }
@@ -306,7 +306,7 @@ impl FailureLimiter {
     }
 
     fn retry_after_at(&self, keys: &[LimitKey], now: u64) -> Option<(LimitKey, Duration)> {
-        let free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let free_at = self.free_at.lock();
         keys.iter().find_map(|key| {
             let left = free_at.get(key)?.saturating_sub(now);
             let allowed = MICROS_PER_MINUTE.saturating_sub(self.failure_cost(*key)?);
@@ -320,7 +320,7 @@ impl FailureLimiter {
     }
 
     fn record_failure_at(&self, keys: &[LimitKey], subjects: &[LimitKey], now: u64) {
-        let mut free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut free_at = self.free_at.lock();
         for key in keys {
             let Some(weight) = self.failure_cost(*key) else { continue };
             if free_at.len() >= TRACKED_KEYS_MAX {
@@ -342,7 +342,7 @@ impl FailureLimiter {
     }
 
     fn refund_at(&self, keys: &[LimitKey], owner: LimitKey, now: u64) {
-        let mut free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut free_at = self.free_at.lock();
         for key in keys {
             if let Some(free) = free_at.get_mut(key).filter(|free| **free > now)
                 && let Some(weight) = self.failure_cost(*key)

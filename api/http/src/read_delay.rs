@@ -6,13 +6,13 @@
 use std::io::{self, ErrorKind, IoSlice, IoSliceMut};
 use std::os::fd::AsRawFd as _;
 use std::pin::Pin;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use http::request::Parts;
 use nix::sys::socket::{ControlMessageOwned, MsgFlags, recv, recvmsg, setsockopt, sockopt};
 use nix::sys::time::{TimeVal, TimeValLike as _};
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -63,22 +63,18 @@ struct Reading {
 
 impl DelayMeter {
     pub(crate) fn get(&self) -> ReadDelay {
-        ReadDelay(self.reading().total)
+        ReadDelay(self.0.lock().total)
     }
 
     pub(crate) fn reset(&self) {
-        *self.reading() = Reading { total: Duration::ZERO, counted_until: Some(Instant::now()) };
+        *self.0.lock() = Reading { total: Duration::ZERO, counted_until: Some(Instant::now()) };
     }
 
     fn add(&self, age: Duration, has_hung_up: impl FnOnce() -> bool) {
-        let (now, mut reading) = (Instant::now(), self.reading());
+        let (now, mut reading) = (Instant::now(), self.0.lock());
         let age = reading.counted_until.replace(now).map_or(age, |until| age.min(now - until));
         let delay = if age > HANG_UP_AGE && has_hung_up() { ABANDONED } else { age };
         reading.total = reading.total.saturating_add(delay).min(ABANDONED);
-    }
-
-    fn reading(&self) -> MutexGuard<'_, Reading> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,9 +1,10 @@
 //! State shared by all requests on a node.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use http::Extensions;
+use parking_lot::Mutex;
 use tessera_node::{Cause, Node};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
@@ -72,7 +73,7 @@ impl SharedState {
 
     /// Returns this node's singleton of type `T`, created on first use. Endpoints keep their caches here.
     pub fn extension<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
-        let mut extensions = self.extensions.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut extensions = self.extensions.lock();
         Arc::clone(extensions.get_or_insert_default::<Arc<T>>())
     }
 

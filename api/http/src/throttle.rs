@@ -7,11 +7,11 @@ mod rejection_delay;
 
 use std::net::IpAddr;
 use std::ops::ControlFlow;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use http::Method;
 use http::request::Parts;
+use parking_lot::Mutex;
 use tessera_core::configuration::Configuration;
 use tessera_core::context::login_origin::LoginOrigin;
 use tessera_core::decide::auth_context::CallingStation;
@@ -87,17 +87,17 @@ impl LimitState {
     }
 
     pub fn set_arrival(&self, arrived: Option<Instant>) {
-        self.lock_observations().arrived = arrived;
+        self.observations.lock().arrived = arrived;
     }
 
     pub fn delay_rejection(&self, delay: RejectionDelay) {
-        self.lock_observations().rejection_delay = Some(delay);
+        self.observations.lock().rejection_delay = Some(delay);
     }
 
     /// Waits out the rejection delay. Call [`record_outcome`] first, because the request could time out during the wait.
     pub async fn wait_before_reply(&self, shared: &SharedState, outcome: ReplyOutcome) {
         let until = {
-            let observed = self.lock_observations();
+            let observed = self.observations.lock();
             let is_rejected = matches!(outcome, ReplyOutcome::Rejected | ReplyOutcome::Refused)
                 && !observed.has_issued_challenge;
             observed.rejection_delay.and_then(|delay| delay.end(shared, is_rejected))
@@ -111,17 +111,13 @@ impl LimitState {
     /// Waits until the request may run. Returns false if a key reaches its limit first.
     async fn reserve(&self, shared: &SharedState, keys: &[LimitKey]) -> bool {
         let Some(slot) = shared.failure_limiter.reserve(keys).await else { return false };
-        self.slots.lock().unwrap_or_else(PoisonError::into_inner).push(slot);
+        self.slots.lock().push(slot);
         true
     }
 
     /// Stops counting the request as a running guess, so that it holds up no other while it waits.
     pub fn release(&self) {
-        self.slots.lock().unwrap_or_else(PoisonError::into_inner).clear();
-    }
-
-    fn lock_observations(&self) -> MutexGuard<'_, GuardObservations> {
-        self.observations.lock().unwrap_or_else(PoisonError::into_inner)
+        self.slots.lock().clear();
     }
 }
 
@@ -276,8 +272,8 @@ pub fn record_outcome(
     outcome: ReplyOutcome,
 ) -> Option<Reply> {
     // Released on return, when any failure has been counted.
-    let _slots = std::mem::take(&mut *limit_state.slots.lock().unwrap_or_else(PoisonError::into_inner));
-    let mut observed = limit_state.lock_observations();
+    let _slots = std::mem::take(&mut *limit_state.slots.lock());
+    let mut observed = limit_state.observations.lock();
     if let Some((key, time)) = limit_state.exceeded_client_limit.filter(|_| !observed.is_familiar) {
         shared.metrics.record_limit_exceeded(key.into());
         return Some(rate_limit::throttled_reply(key, time));

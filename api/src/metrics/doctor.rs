@@ -1,9 +1,10 @@
 //! The doctor's findings as a gauge. A scrape reports the last results and starts the next run, so it never waits.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tessera_api_http::call::Call;
 use tessera_core::decide::system::doctor::{Finding, Severity};
 use tessera_node::RunError;
@@ -36,23 +37,19 @@ struct LastRun {
 }
 
 impl Check {
-    fn lock(&self) -> MutexGuard<'_, LastRun> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn read(
         self: &Arc<Self>,
         interval: Duration,
         run: impl Future<Output = Result<Vec<Finding>, RunError>> + Send + 'static,
     ) -> Option<Vec<Finding>> {
-        let mut last = self.lock();
+        let mut last = self.0.lock();
         if !last.is_running && last.started.is_none_or(|at| at.elapsed() >= interval) {
             (last.started, last.is_running) = (Some(Instant::now()), true);
             let check = Arc::clone(self);
             tokio::spawn(async move {
                 let findings =
                     tokio::time::timeout(RUN_TIME_MAX, Box::pin(run)).await.ok().and_then(Result::ok);
-                let mut last = check.lock();
+                let mut last = check.0.lock();
                 (last.findings, last.is_running) = (findings, false);
             });
         }

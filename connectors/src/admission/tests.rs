@@ -183,10 +183,10 @@ async fn a_burst_is_served_in_order_and_a_backlog_newest_first() {
         let permit = gate.enter(&ticket(client(0))).await.unwrap();
         let wait = async |number| {
             let _permit = gate.enter(&ticket(client(0))).await.unwrap();
-            order.lock().unwrap().push(number);
+            order.lock().push(number);
         };
         tokio::join!(join_all([0, 1, 2].map(wait)), sleep(held).map(|()| drop(permit)));
-        assert_eq!(*order.lock().unwrap(), expected);
+        assert_eq!(*order.lock(), expected);
     }
 }
 

@@ -1,9 +1,9 @@
 //! On whose behalf work waits at a gate, and for how long.
 
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tessera_core::context::login_origin::Source;
 use tessera_core::decision::facts::Caller;
 use tokio::time::Instant;
@@ -87,28 +87,28 @@ impl Ticket {
     /// Returns the time spent in queues so far.
     #[must_use]
     pub fn waited(&self) -> Duration {
-        let progress = self.progress();
+        let progress = self.progress.lock();
         progress.waited + progress.waiting_since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     /// Returns true if the work depends only on this node's CPU from here on.
     #[must_use]
     pub fn is_hashing(&self) -> bool {
-        self.progress().is_hashing
+        self.progress.lock().is_hashing
     }
 
     /// Returns true if the work has passed a gate.
     #[must_use]
     pub fn was_admitted(&self) -> bool {
-        self.progress().was_admitted
+        self.progress.lock().was_admitted
     }
 
     pub(super) fn record_admission(&self) {
-        self.progress().was_admitted = true;
+        self.progress.lock().was_admitted = true;
     }
 
     pub fn begin_hashing(&self) {
-        self.progress().is_hashing = true;
+        self.progress.lock().is_hashing = true;
     }
 
     pub(crate) const fn sender(&self) -> Sender {
@@ -124,16 +124,12 @@ impl Ticket {
     }
 
     pub(super) fn begin_wait(&self) {
-        self.progress().waiting_since = Some(Instant::now());
+        self.progress.lock().waiting_since = Some(Instant::now());
     }
 
     pub(super) fn end_wait(&self) {
-        let mut progress = self.progress();
+        let mut progress = self.progress.lock();
         let waited = progress.waiting_since.take().map_or(Duration::ZERO, |since| since.elapsed());
         progress.waited += waited;
-    }
-
-    fn progress(&self) -> MutexGuard<'_, Progress> {
-        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

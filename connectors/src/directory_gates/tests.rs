@@ -72,8 +72,8 @@ async fn a_flood_cannot_make_a_slow_directory_look_dead() {
         let case = format!("{search_millis} ms, {flooded} flooded, {quiet} quiet");
         let (ldap, backlog_end) = (ldap(), Mutex::new(Instant::now()));
         let search = async || {
-            let done = (*lock(&backlog_end)).max(Instant::now()) + Duration::from_millis(search_millis);
-            *lock(&backlog_end) = done;
+            let done = (*backlog_end.lock()).max(Instant::now()) + Duration::from_millis(search_millis);
+            *backlog_end.lock() = done;
             timeout(LOOKUP_TIMEOUT, sleep_until(done)).await.map_err(|_| outage(&ldap))
         };
         let request = async |gates: &DirectoryGates, millis| {

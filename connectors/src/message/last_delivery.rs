@@ -1,9 +1,10 @@
 //! Remembers whether each provider accepted the last message that this node sent to it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
+use parking_lot::Mutex;
 use tessera_core::message::REPEATED_ERROR_RECIPIENTS;
 use tessera_core::message::{OutgoingMessage, ProviderRef};
 use tessera_core::record::{Channel, ProviderV1};
@@ -37,7 +38,7 @@ impl DeliveryTracker {
         error: Option<Concern>,
     ) -> bool {
         let (key, definition) = ((message.channel, provider.name.clone()), provider.definition.clone());
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         let last = all.remove(&key).filter(|last| error.is_some() && last.definition == definition);
         let earlier = last.as_ref().map_or(0, |last| last.failures);
         let failures =
@@ -62,6 +63,6 @@ impl DeliveryTracker {
     }
 
     pub(crate) fn snapshot(&self) -> LastDeliveries {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 }

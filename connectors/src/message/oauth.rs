@@ -1,9 +1,10 @@
 //! Access tokens for mail servers, from the OAuth client credentials grant (RFC 6749, section 4.4).
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use reqwest::Url;
 use reqwest::redirect::Policy;
 use serde_json::Value;
@@ -48,7 +49,7 @@ impl TokenCache {
             hash.update(Sha256::digest(settings.value(field.key).map(as_text).unwrap_or_default()));
         }
         let key: [u8; 32] = hash.finalize().into();
-        let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.0.lock();
         if entries.len() >= ENTRIES_MAX && !entries.contains_key(&key) {
             entries.clear();
         }

@@ -7,7 +7,7 @@ mod server;
 mod transport;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use data_encoding::BASE64;
@@ -18,6 +18,7 @@ use lettre::transport::smtp::authentication::{DEFAULT_MECHANISMS, Mechanism};
 use lettre::transport::smtp::client::AsyncSmtpConnection;
 use lettre::transport::smtp::commands::{Data, Mail, Noop, Rcpt};
 use lettre::transport::smtp::extension::{Extension, MailBodyParameter, MailParameter};
+use parking_lot::Mutex;
 use tessera_core::configuration::fields::provider::MAX_CONNECTIONS;
 use tessera_core::secret::SecretText;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -108,7 +109,7 @@ impl Client {
         let limit = settings.port_or_default(MAX_CONNECTIONS.key).max(1);
         let account =
             Account { host: server.host.clone(), port: server.port, user: server.user.clone(), limit };
-        let mut limits = self.connection_limits.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut limits = self.connection_limits.lock();
         // Keep only the accounts that are in use.
         limits.retain(|_, semaphore| Arc::strong_count(semaphore) > 1);
         Arc::clone(limits.entry(account).or_insert_with(|| Arc::new(Semaphore::new(limit.into()))))

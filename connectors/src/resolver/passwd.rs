@@ -14,11 +14,12 @@ mod search_pattern;
 mod table;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use tessera_core::decision::facts::SearchTerm;
 use tessera_core::resolver::failure::FailureCause;
 use tessera_core::secret::SecretText;
@@ -255,7 +256,7 @@ impl FileState {
         if !self.is_file {
             return;
         }
-        let _guard = self.refresh_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.refresh_lock.lock();
         if self.current.load().is_current(&self.path) {
             return;
         }

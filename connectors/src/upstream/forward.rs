@@ -3,9 +3,10 @@
 mod error;
 pub(super) mod http;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use reqwest::Url;
 use serde_json::Value;
 use tessera_core::decision::facts::{ForwardedLogin, RemoteReply, RemoteServer};
@@ -153,7 +154,7 @@ impl Servers {
 
     fn client(&self, verify_tls: bool) -> Result<reqwest::Client, ForwardError> {
         let slot = if verify_tls { &self.verifying_client } else { &self.insecure_client };
-        let mut cached = slot.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = slot.lock();
         if let Some(client) = &*cached {
             return Ok(client.clone());
         }

@@ -4,9 +4,10 @@
 //! returns `REPLAYED_REQUEST`. Each server is therefore queried only once, and a slow request keeps running while the
 //! next server is tried.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use reqwest::Url;
 use tessera_core::secret::SecretText;
 use tessera_core::token::yubico_verdict;
@@ -114,7 +115,7 @@ impl YubicoServers {
 
     /// Returns the HTTP client. It honours the proxy environment variables, since Yubico's servers are on the internet.
     fn client(&self) -> Result<reqwest::Client, YubicoError> {
-        let mut cached = self.client.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.client.lock();
         if let Some(client) = &*cached {
             return Ok(client.clone());
         }

@@ -1,9 +1,8 @@
 //! Every node announces when its certificates expire, so that any node can warn about expiring certificates anywhere in
 //! the cluster.
 
-use std::sync::{Mutex, PoisonError};
-
 use data_encoding::HEXLOWER;
+use parking_lot::Mutex;
 use tessera_core::decide::system::doctor::{CertificateExpiry, EXPIRY_WARNING_DAYS};
 use tessera_core::secret::hmac_sha256;
 use tessera_core::time::UnixMillis;
@@ -21,34 +20,34 @@ impl Certificates {
 
     /// Takes the HTTPS certificate that the node presents.
     pub fn set_https(&self, certificate: &ServerTls) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).https = certificate.expires_at;
+        self.0.lock().https = certificate.expires_at;
         let issuer = format!(
             "https_issuer={}",
             HEXLOWER.encode(&hmac_sha256(b"issuer", &[certificate.issuer.as_bytes()])[..8])
         );
-        *self.1.lock().unwrap_or_else(PoisonError::into_inner) = issuer;
+        *self.1.lock() = issuer;
     }
 
     pub(crate) fn issuer_announcement(&self) -> String {
-        self.1.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.1.lock().clone()
     }
 
     pub(crate) fn set_node_and_ca(&self, renewed: CertificateExpiry) {
-        let mut expiry = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut expiry = self.0.lock();
         (expiry.node, expiry.ca) = (renewed.node, renewed.ca);
     }
 
     /// Returns the number of whole days until the node certificate or the CA certificate expires, whichever comes
     /// first. Returns 0 if either has already expired.
     pub(crate) fn days_left(&self, now: UnixMillis) -> i64 {
-        let CertificateExpiry { ca, node, .. } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let CertificateExpiry { ca, node, .. } = *self.0.lock();
         let seconds = ca.min(node).map_or(0, |end| end.seconds().saturating_sub(now.seconds()));
         time::Duration::seconds(i64::try_from(seconds).unwrap_or(i64::MAX)).whole_days()
     }
 
     /// Formats the expiry times for peers: `certificates=<CA>/<node>/<HTTPS>`, each in Unix seconds or empty.
     pub(crate) fn announcement(&self) -> String {
-        let CertificateExpiry { ca, node, https } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let CertificateExpiry { ca, node, https } = *self.0.lock();
         let seconds = |end: Option<UnixMillis>| end.map(|end| end.seconds().to_string()).unwrap_or_default();
         format!("certificates={}", [ca, node, https].map(seconds).join("/"))
     }

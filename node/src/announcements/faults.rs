@@ -3,10 +3,10 @@
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use data_encoding::BASE64URL_NOPAD;
+use parking_lot::Mutex;
 use tessera_core::decide::system::doctor::{Fault, FaultKind};
 use tessera_raft::cluster::NodeStatus;
 
@@ -28,7 +28,7 @@ pub struct Faults {
 
 impl Faults {
     pub fn record(&self, kind: FaultKind, subject: &str, cause: &str) {
-        let (mut entries, key) = (self.lock(), (kind, subject.to_owned()));
+        let (mut entries, key) = (self.entries.lock(), (kind, subject.to_owned()));
         let earlier = entries.remove(&key).map_or(0, |(fault, _)| fault.count);
         if entries.keys().filter(|(other, _)| *other == kind).count() < FAULTS_PER_KIND_MAX {
             let (subject, cause) = (subject.to_owned(), cause.chars().take(CAUSE_CHARS_MAX).collect());
@@ -47,21 +47,17 @@ impl Faults {
 
     pub fn clear(&self, kind: FaultKind, subject: &str) {
         if self.has_any() {
-            self.lock().remove(&(kind, subject.to_owned()));
+            self.entries.lock().remove(&(kind, subject.to_owned()));
         }
     }
 
     pub(crate) fn current(&self) -> Vec<Fault> {
-        let mut entries = self.lock();
+        let mut entries = self.entries.lock();
         entries.retain(|(kind, _), (_, at)| {
             at.elapsed() < if *kind == FaultKind::Clone { CLONE_LIFETIME } else { LIFETIME }
         });
         self.has_any.store(!entries.is_empty(), Ordering::Relaxed);
         entries.values().map(|(fault, _)| fault.clone()).collect()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Entries> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

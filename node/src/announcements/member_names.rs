@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Mutex, PoisonError};
 
 use data_encoding::BASE64URL_NOPAD;
+use parking_lot::Mutex;
 use tessera_raft::cluster::NodeStatus;
 
 /// Formats the node's name for the announcement sent to peers. The name is encoded because spaces separate the fields
@@ -33,7 +33,7 @@ pub(crate) struct MemberNames(Mutex<BTreeMap<u64, String>>);
 impl MemberNames {
     /// Records and returns the members' names. A member that has never announced a name is identified by its address.
     pub(crate) fn update(&self, members: &[NodeStatus]) -> BTreeMap<u64, String> {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         let name = |member: &NodeStatus| {
             parse_announcement(&member.announcement)
                 .or_else(|| known.get(&member.id).cloned())

@@ -5,10 +5,11 @@
 //! picks up new keys. A key that is removed from the file stays in memory for as long as it is needed.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use tessera_core::decide::cluster::key_rotation;
 use tessera_core::secret::{KeyId, Keyring};
 use tessera_core::state::StateRead;
@@ -54,10 +55,6 @@ impl NodeKeys {
         }
     }
 
-    fn lock_loaded_keys(&self) -> MutexGuard<'_, ClusterKeys> {
-        self.loaded_keys.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the keyring for a state. If a key is missing, only the operations that need it fail. Use
     /// [`crate::keys::check`] to detect that case.
     pub(crate) fn keyring_for(&self, state: &dyn StateRead) -> Arc<Keyring> {
@@ -69,7 +66,7 @@ impl NodeKeys {
         }
         // A concurrent key change is harmless: the cached generation is then stale, so the next call rebuilds the
         // keyring.
-        let mut ring = self.lock_loaded_keys().keyring();
+        let mut ring = self.loaded_keys.lock().keyring();
         if let Err(error) = key_rotation::sync_keyring(state, &mut ring) {
             tracing::error!(error = %error, "this node's keys do not match the cluster");
         }
@@ -83,7 +80,7 @@ impl NodeKeys {
 
     /// Adds the new keys of a reloaded key file.
     pub(crate) fn update(&self, file: &ClusterKeys) -> KeyFileChanges {
-        let mut loaded = self.lock_loaded_keys();
+        let mut loaded = self.loaded_keys.lock();
         let before: BTreeSet<KeyId> = loaded.ids().collect();
         let file_ids: BTreeSet<KeyId> = file.ids().collect();
         let has_changed_key = !loaded.merge(file);
@@ -94,7 +91,7 @@ impl NodeKeys {
 
     /// Forgets keys that are no longer needed.
     pub(crate) fn forget(&self, ids: &[KeyId]) {
-        let mut held = self.lock_loaded_keys();
+        let mut held = self.loaded_keys.lock();
         for id in ids {
             // Ignore the error returned for the last remaining key, which cannot be removed.
             let _ = held.remove(*id);
@@ -104,7 +101,7 @@ impl NodeKeys {
 
     /// Returns the key list that this node announces to other nodes: `keys=1:<check value>,2:<check value>`.
     pub(crate) fn announcement(&self) -> String {
-        let ring = self.lock_loaded_keys().keyring();
+        let ring = self.loaded_keys.lock().keyring();
         let keys: Vec<String> =
             ring.key_check_values().map(|(id, check)| format!("{}:{}", id.0, hex(&check))).collect();
         format!("keys={}", keys.join(","))

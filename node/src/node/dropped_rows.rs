@@ -1,8 +1,8 @@
 //! Counts the audit rows that rate limits drop, until they are summarized in the audit log.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use tessera_core::decide::protection::dropped_rows::Sender;
 
 /// Further senders are counted together.
@@ -13,24 +13,20 @@ pub struct DroppedRows(Mutex<BTreeMap<Sender, u64>>);
 
 impl DroppedRows {
     pub fn count(&self, sender: Sender) {
-        let mut counts = self.lock();
+        let mut counts = self.0.lock();
         let has_room = counts.len() < SENDERS_MAX || counts.contains_key(&sender);
         *counts.entry(if has_room { sender } else { Sender::default() }).or_default() += 1;
     }
 
     pub(crate) fn pending(&self) -> Vec<(Sender, u64)> {
-        self.lock().iter().map(|(sender, count)| (*sender, *count)).collect()
+        self.0.lock().iter().map(|(sender, count)| (*sender, *count)).collect()
     }
 
     pub(crate) fn subtract(&self, summarized: &[(Sender, u64)]) {
-        let mut counts = self.lock();
+        let mut counts = self.0.lock();
         for (sender, done) in summarized {
             counts.entry(*sender).and_modify(|count| *count = count.saturating_sub(*done));
         }
         counts.retain(|_, count| *count > 0);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<Sender, u64>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -2,9 +2,9 @@
 //!
 //! A child process unwraps it. Only local configuration can name the PKCS#11 module or command.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tessera_connectors::error_chain;
 use tessera_core::decide::system::doctor::KeyFileState;
 
@@ -52,10 +52,6 @@ struct Status {
     is_readable: bool,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl KeyLoader {
     /// Loads the key file for the first time. Blocks while it waits for the HSM.
     pub(crate) fn open(config: &NodeConfig) -> Result<(Self, ClusterKeys), KeyFileError> {
@@ -78,8 +74,8 @@ impl KeyLoader {
     pub(crate) fn reload(&self, config: &NodeConfig) -> Result<ClusterKeys, String> {
         let stored = StoredKeys::read(&config.cluster.key_file).map_err(|error| error_chain(&error));
         let method = stored.as_ref().ok().and_then(StoredKeys::wrap_method);
-        let result = stored.and_then(|stored| lock(&self.cache).open(stored, config));
-        let mut status = lock(&self.status);
+        let result = stored.and_then(|stored| self.cache.lock().open(stored, config));
+        let mut status = self.status.lock();
         status.is_readable = result.is_ok();
         if result.is_ok() {
             status.method = method;
@@ -88,16 +84,16 @@ impl KeyLoader {
     }
 
     pub(crate) fn is_readable(&self) -> bool {
-        lock(&self.status).is_readable
+        self.status.lock().is_readable
     }
 
     pub(crate) fn wrap_method(&self) -> Option<WrapMethod> {
-        lock(&self.status).method
+        self.status.lock().method
     }
 
     /// Returns the word that tells other nodes about the state of the key file.
     pub(crate) fn announcement(&self) -> &'static str {
-        let state = match *lock(&self.status) {
+        let state = match *self.status.lock() {
             Status { is_readable: false, .. } => KeyFileState::Unreadable,
             Status { method: Some(_), .. } => KeyFileState::Wrapped,
             Status { .. } if self.is_wrap_configured => KeyFileState::AwaitingWrap,

@@ -6,8 +6,9 @@
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hash, RandomState};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 
 /// Number of independently locked shards, to reduce contention.
@@ -36,7 +37,7 @@ impl UserQueues {
         // A hash collision is harmless: the two users just share a queue.
         let name = self.hasher.hash_one(name);
         let shard = self.shard(name);
-        let queue = shard.map(|shard| lock_shard(shard).entry(name).or_default().clone());
+        let queue = shard.map(|shard| shard.lock().entry(name).or_default().clone());
         let mut queue_guard = QueueGuard { shard, name, guard: None };
         if let Some(queue) = queue {
             queue_guard.guard = Some(queue.lock_owned().await);
@@ -52,12 +53,8 @@ impl UserQueues {
 
     #[cfg(test)]
     fn queue_count(&self) -> usize {
-        self.shards.iter().map(|shard| lock_shard(shard).len()).sum()
+        self.shards.iter().map(|shard| shard.lock().len()).sum()
     }
-}
-
-fn lock_shard(shard: &Shard) -> std::sync::MutexGuard<'_, BTreeMap<u64, Queue>> {
-    shard.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Exclusive access to a queue. Dropping the guard lets the next request proceed.
@@ -72,7 +69,7 @@ impl Drop for QueueGuard<'_> {
     fn drop(&mut self) {
         self.guard = None;
         let Some(shard) = self.shard else { return };
-        let mut queues = lock_shard(shard);
+        let mut queues = shard.lock();
         // Remove the queue if no request is using it. The running request and each waiting request hold a reference,
         // and new references are created only under this lock.
         if queues.get(&self.name).is_some_and(|queue| Arc::strong_count(queue) == 1) {

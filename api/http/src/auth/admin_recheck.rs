@@ -5,10 +5,10 @@
 //! configuration or the session's address changes.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use http::StatusCode;
+use parking_lot::Mutex;
 use tessera_core::decide::admin_sign_in::recheck::{AdminStatus, RevalidateAdmin};
 use tessera_core::decision::facts::Caller;
 use tessera_core::state::txn::Revision;
@@ -76,14 +76,14 @@ impl RevalidationCache {
     }
 
     fn is_fresh(&self, id: &str, basis: &Basis, now: Instant) -> bool {
-        let entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        let entries = self.entries.lock();
         entries
             .get(id)
             .is_some_and(|entry| entry.basis == *basis && now.saturating_duration_since(entry.at) < self.ttl)
     }
 
     fn remember(&self, id: &str, basis: Basis, now: Instant) {
-        let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.entries.lock();
         if entries.len() >= SESSIONS_MAX {
             entries.retain(|_, entry| now.saturating_duration_since(entry.at) < self.ttl);
         }
@@ -126,6 +126,6 @@ mod tests {
         for number in 0..=SESSIONS_MAX {
             cache.remember(&number.to_string(), basis("x", "::1", 1), now);
         }
-        assert!(cache.entries.lock().unwrap().len() <= SESSIONS_MAX);
+        assert!(cache.entries.lock().len() <= SESSIONS_MAX);
     }
 }

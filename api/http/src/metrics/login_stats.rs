@@ -1,8 +1,8 @@
 //! Login rate and latency for the admin UI. Monitoring systems use the raw metrics instead.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use prometheus::core::Metric as _;
 use tessera_core::audit::action::ActionClass;
 use tessera_core::decide::login::radius;
@@ -34,7 +34,7 @@ pub struct Load {
 impl LoginCountsSnapshots {
     /// Records a reading and returns the baseline to compare it with.
     fn record(&self, now: Instant, counts: LoginCountsSnapshot) -> Option<(Instant, LoginCountsSnapshot)> {
-        let mut snapshots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut snapshots = self.0.lock();
         let [before, last] = *snapshots;
         if last.is_none_or(|(at, _)| now.duration_since(at) >= MIN_INTERVAL) {
             *snapshots = [last, Some((now, counts))];

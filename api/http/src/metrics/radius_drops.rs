@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
 use tessera_core::time::UnixMillis;
 use tessera_texts::Language;
@@ -46,7 +46,7 @@ impl DropTracker {
         if reason == DropReason::Duplicate {
             return;
         }
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock();
         let logged_at = last
             .get(&reason)
             .map(|last| last.logged_at)
@@ -60,7 +60,7 @@ impl DropTracker {
 
     /// Returns the latest dropped packet for each drop reason, omitting those that are too old.
     pub fn recent(&self, now: UnixMillis) -> Vec<(DropReason, IpAddr, UnixMillis)> {
-        let last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = self.last.lock();
         let recent = last.iter().filter(|(_, last)| now < last.at.plus_seconds(RETENTION_SECONDS));
         recent.map(|(reason, last)| (*reason, last.from, last.at)).collect()
     }

@@ -1,8 +1,8 @@
 //! Counts and logs the requests that the node could not serve, by cause.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
 use tessera_node::Cause;
 
@@ -37,7 +37,7 @@ impl UnservedRequests {
             return;
         };
         counter.inc();
-        let mut logged_at = logged_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged_at = logged_at.lock();
         if logged_at.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
             *logged_at = Some(Instant::now());
             drop(logged_at);

@@ -2,8 +2,8 @@
 //! its owner through without a directory lookup for each of the attacker's requests.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use tessera_core::user::Owner;
 
 /// When the map is full it is cleared. The next failure that is not throttled restores a name.
@@ -15,7 +15,7 @@ pub(crate) struct AttackedNames(Mutex<BTreeMap<[u8; 16], Owner>>);
 
 impl AttackedNames {
     pub(crate) fn insert(&self, name: [u8; 16], owner: Owner) {
-        let mut owners = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut owners = self.0.lock();
         if owners.len() >= NAMES_MAX {
             owners.clear();
         }
@@ -23,6 +23,6 @@ impl AttackedNames {
     }
 
     pub(crate) fn owner(&self, name: [u8; 16]) -> Option<Owner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&name).cloned()
+        self.0.lock().get(&name).cloned()
     }
 }

@@ -4,8 +4,9 @@
 //! the running ones may all succeed. Addresses are not counted, or one hanging directory would hold up all their users.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tessera_node::UserQueues;
 use tokio::sync::Notify;
 
@@ -35,7 +36,7 @@ pub(crate) struct Slot {
 
 impl Drop for Slot {
     fn drop(&mut self) {
-        let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.counts.lock();
         for key in &self.keys {
             let Some(running) = counts.get_mut(key) else { continue };
             running.count = running.count.saturating_sub(1);
@@ -78,7 +79,7 @@ impl FailureLimiter {
 
     fn try_reserve(&self, keys: &[LimitKey]) -> Reservation {
         // While this is locked, a failed login is either still running or already recorded.
-        let mut counts = self.in_flight.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.in_flight.counts.lock();
         for key in keys {
             let Some(left) = self.failures_left(*key) else { continue };
             if left == 0 {
@@ -99,7 +100,7 @@ impl FailureLimiter {
     /// Returns `None` if the key has no limit, and 0 exactly when [`Self::retry_after`] reports the key.
     fn failures_left(&self, key: LimitKey) -> Option<u64> {
         let cost = self.failure_cost(key)?;
-        let free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner).get(&key).copied();
+        let free_at = self.free_at.lock().get(&key).copied();
         let used = free_at.map_or(0, |free_at| free_at.saturating_sub(self.now()));
         MICROS_PER_MINUTE.saturating_sub(used).checked_div(cost)
     }
@@ -140,7 +141,7 @@ mod tests {
         let limiter = limiter();
         assert_eq!(burst(&limiter, &ALICE, false).await, 300);
         assert_eq!(burst(&limiter, &ALICE, true).await, 1);
-        assert!(limiter.in_flight.counts.lock().unwrap().is_empty());
+        assert!(limiter.in_flight.counts.lock().is_empty());
     }
 
     #[test]

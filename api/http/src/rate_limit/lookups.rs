@@ -2,7 +2,8 @@
 //! belongs to a user who is familiar with the client's network, and therefore exempt.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::{LimitKey, TRACKED_KEYS_MAX};
 
@@ -22,7 +23,7 @@ struct Clients {
 
 impl Lookups {
     pub(super) fn record_login(&self, client: LimitKey) {
-        let mut clients = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clients = self.0.lock();
         if clients.with_users.len() >= TRACKED_KEYS_MAX {
             clients.with_users.clear();
         }
@@ -31,7 +32,7 @@ impl Lookups {
 
     /// Counts a lookup against the client's widest network. Returns true if it is allowed.
     pub(super) fn claim(&self, client: LimitKey, network: LimitKey, minute: u64) -> bool {
-        let mut clients = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clients = self.0.lock();
         if clients.with_users.contains(&client) {
             return true;
         }

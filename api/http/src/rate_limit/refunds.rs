@@ -8,7 +8,8 @@
 //! different node.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::{LimitKey, MICROS_PER_MINUTE, TRACKED_KEYS_MAX};
 
@@ -34,7 +35,7 @@ impl Refunds {
             return;
         }
         for owner in owners {
-            let mut accounts = self.lock();
+            let mut accounts = self.0.lock();
             let account = account(&mut accounts, (key, *owner), now);
             account.failures = account.failures.saturating_add(1);
         }
@@ -46,17 +47,13 @@ impl Refunds {
         if matches!(key, LimitKey::User(_)) {
             return key == owner;
         }
-        let mut accounts = self.lock();
+        let mut accounts = self.0.lock();
         let account = account(&mut accounts, (key, owner), now);
         if let Some(left) = account.failures.checked_sub(1) {
             account.failures = left;
             return true;
         }
         matches!(key, LimitKey::Client(..)) && !std::mem::replace(&mut account.used_extra_refund, true)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Accounts> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

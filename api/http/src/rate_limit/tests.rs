@@ -214,7 +214,7 @@ fn memory_is_bounded() {
     for number in 0..=u32::try_from(TRACKED_KEYS_MAX).unwrap() {
         limiter.record_failure_at(&[LimitKey::Client(IpAddr::from(number.to_be_bytes()), 32)], &[], 0);
     }
-    assert_eq!(limiter.free_at.lock().unwrap().len(), TRACKED_KEYS_MAX);
+    assert_eq!(limiter.free_at.lock().len(), TRACKED_KEYS_MAX);
 }
 
 #[test]

@@ -6,8 +6,9 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use super::{LimitKey, Limits, MICROS_PER_MINUTE, TRACKED_KEYS_MAX, allowance_multiplier, too_many_requests};
 use crate::reply::Reply;
@@ -101,7 +102,7 @@ impl WriteLimiter {
 
     /// Returns the time until the write is allowed, or `None` if it is allowed now.
     pub(crate) fn retry_after(&self, client: &[LimitKey], write: WriteKind) -> Option<Duration> {
-        let refilled_at = self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let refilled_at = self.refilled_at.lock();
         self.allowances(client, write).find_map(|(key, weight)| {
             let used = refilled_at.get(&key)?.saturating_sub(self.now());
             let excess = used.saturating_add(weight).saturating_sub(write.period());
@@ -110,8 +111,7 @@ impl WriteLimiter {
     }
 
     pub(crate) fn record_write(&self, client: &[LimitKey], write: WriteKind) {
-        let (mut refilled_at, now) =
-            (self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner), self.now());
+        let (mut refilled_at, now) = (self.refilled_at.lock(), self.now());
         if refilled_at.len() >= TRACKED_KEYS_MAX {
             // Evict many entries at once so that this scan rarely runs. Entries that have nearly reached their rate
             // limit are kept if there is room.
@@ -127,7 +127,7 @@ impl WriteLimiter {
     }
 
     pub(crate) fn refund(&self, client: &[LimitKey], write: WriteKind) {
-        let mut refilled_at = self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut refilled_at = self.refilled_at.lock();
         for (key, weight) in self.allowances(client, write) {
             if let Some(time) = refilled_at.get_mut(&key) {
                 *time = time.saturating_sub(weight);
@@ -158,7 +158,7 @@ mod tests {
         assert!((12_000..12_010).contains(&use_up(&limiter)));
         assert_eq!(limiter.retry_after(&client, WriteKind::Failure(Some(LimitKey::User([1; 16])))), None);
         let an_hour = 60 * MICROS_PER_MINUTE;
-        limiter.refilled_at.get_mut().unwrap().values_mut().for_each(|time| *time -= an_hour);
+        limiter.refilled_at.get_mut().values_mut().for_each(|time| *time -= an_hour);
         assert!((500..510).contains(&use_up(&limiter)));
     }
 }

@@ -1,8 +1,6 @@
 //! Counts a login as failed if its request is cancelled, as on a timeout. Otherwise a client could guess without limit at
 //! a server that accepts in time but rejects too late.
 
-use std::sync::PoisonError;
-
 use super::{LimitState, RejectionDelay};
 use crate::endpoint::Endpoint;
 use crate::params::Params;
@@ -31,7 +29,7 @@ impl<'a> Attempt<'a> {
 
 impl Drop for Attempt<'_> {
     fn drop(&mut self) {
-        for slot in self.state.slots.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
+        for slot in self.state.slots.lock().drain(..) {
             self.limiter.record_failure(&slot.keys, &[]);
         }
     }
@@ -50,7 +48,7 @@ mod tests {
                 FailureLimiter::new(Limits { client_refusals: 1, refusals_per_user: 1, ..Limits::default() });
             let state = LimitState::new(vec![address], &[address, name]);
             let slot = limiter.reserve(&[address, name]).await.unwrap();
-            state.slots.lock().unwrap().push(slot);
+            state.slots.lock().push(slot);
             if waits_for_push {
                 state.release();
             }

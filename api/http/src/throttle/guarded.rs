@@ -44,7 +44,7 @@ pub(crate) async fn run_dyn(
     caller: &Caller,
 ) -> Result<Result<(), Refusal>, RunError> {
     let mut guarded = GuardedRequest { request, shared, limit_state, last: Attempt::default() };
-    let arrived = limit_state.lock_observations().arrived.take().unwrap_or_else(Instant::now);
+    let arrived = limit_state.observations.lock().arrived.take().unwrap_or_else(Instant::now);
     let result = shared.node.run_dyn(&mut guarded, caller, arrived).await;
     let mut last = guarded.last;
     if let (Err(RunError::Busy(_)), Some((write, true))) = (&result, last.counted_write) {
@@ -52,7 +52,7 @@ pub(crate) async fn run_dyn(
         shared.write_limiter.refund(&limit_state.client, write);
     }
     let reply = result?;
-    let mut observed = limit_state.lock_observations();
+    let mut observed = limit_state.observations.lock();
     observed.subjects.append(&mut last.subjects);
     observed.verified_key = last.verified_subject.or(observed.verified_key);
     observed.is_familiar |= last.is_familiar;
@@ -140,7 +140,7 @@ impl DynRequest for GuardedRequest<'_> {
 fn is_auxiliary(limit_state: &LimitState, cx: &Context<'_>, end: AttemptOutcome, is_audited: bool) -> bool {
     let is_read = end == AttemptOutcome::Replied && !is_audited && !cx.changes_state();
     end == AttemptOutcome::NeedsUser
-        || (!cx.login.has_origin() && (is_read || limit_state.lock_observations().is_familiar))
+        || (!cx.login.has_origin() && (is_read || limit_state.observations.lock().is_familiar))
 }
 
 fn failed_login_kind(cx: &Context<'_>, client: &[LimitKey]) -> WriteKind {

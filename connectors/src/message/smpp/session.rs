@@ -5,9 +5,10 @@
 //! idle or a few seconds old.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use rustls::pki_types::ServerName;
 use tessera_core::configuration::fields::transport::Encryption;
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -156,7 +157,7 @@ impl Sessions {
     }
 
     fn slot_for(&self, account: Account) -> (Arc<Account>, SharedSlot) {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         if let Some((account, slot)) = known.iter().find(|(known, _)| **known == account) {
             return (Arc::clone(account), Arc::clone(slot));
         }

@@ -1,9 +1,9 @@
 //! Sends a resolver's requests, with limits, retries and `Retry-After`.
 
 use std::io;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use reqwest::{Client, RequestBuilder, Url};
 use serde_json::Value;
 use tessera_core::configuration::fields::proxy::{ProxyError, Scheme};
@@ -168,7 +168,7 @@ impl HttpClient {
             match &result {
                 Ok(Reply { status: 429 | 503, retry_after: Some(pause), .. }) => {
                     retry_at = Instant::now() + PAUSE_MAX.min(*pause);
-                    let mut paused_until = self.paused_until.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut paused_until = self.paused_until.lock();
                     *paused_until = retry_at.max(*paused_until);
                 }
                 Ok(Reply { status: 429 | 502..=504, .. }) => {}
@@ -187,7 +187,7 @@ impl HttpClient {
     }
 
     async fn wait_while_paused(&self, deadline: Instant) -> Result<()> {
-        let until = *self.paused_until.lock().unwrap_or_else(PoisonError::into_inner);
+        let until = *self.paused_until.lock();
         let remaining = until.saturating_duration_since(Instant::now());
         if until >= deadline {
             return Err(ResolverFailure::other(format!(

@@ -3,9 +3,10 @@
 //! A bind is never resent, so a dead connection fails a login. Connections are therefore kept only briefly. A pooled
 //! connection remains authenticated as the last user who bound on it, so it must be used only for another bind.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 /// How long an idle connection is kept. This is far shorter than the idle timeout of any firewall or directory server.
@@ -41,14 +42,14 @@ impl<C: Send + 'static> BindPool<C> {
 
     /// Takes the most recently used connection to a server.
     pub(super) fn take(&self, uri: &str) -> Option<C> {
-        let mut pool = lock(&self.0);
+        let mut pool = self.0.lock();
         let newest = pool.idle.iter().rposition(|idle| idle.uri == uri)?;
         let idle = pool.idle.remove(newest);
         (idle.idle_since.elapsed() < IDLE_TIMEOUT).then_some(idle.connection)
     }
 
     pub(super) fn put(&self, uri: &str, connection: C) {
-        let mut pool = lock(&self.0);
+        let mut pool = self.0.lock();
         if pool.idle.len() >= IDLE_MAX
             || pool.suspended_at.is_some_and(|at| at.elapsed() < REUSE_SUSPENSION_PERIOD)
         {
@@ -62,14 +63,10 @@ impl<C: Send + 'static> BindPool<C> {
 
     /// Closes all idle connections and temporarily stops pooling new connections.
     pub(super) fn suspend(&self) {
-        let mut pool = lock(&self.0);
+        let mut pool = self.0.lock();
         pool.idle.clear();
         pool.suspended_at = Some(Instant::now());
     }
-}
-
-fn lock<C>(pool: &Mutex<Pool<C>>) -> MutexGuard<'_, Pool<C>> {
-    pool.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Runs until the pool is empty or dropped.
@@ -77,7 +74,7 @@ async fn close_expired<C>(pool: Weak<Mutex<Pool<C>>>) {
     loop {
         sleep(IDLE_TIMEOUT).await;
         let Some(shared) = pool.upgrade() else { return };
-        let mut pool = lock(&shared);
+        let mut pool = shared.lock();
         pool.idle.retain(|idle| idle.idle_since.elapsed() < IDLE_TIMEOUT);
         if pool.idle.is_empty() {
             pool.has_cleanup_task = false;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{Ipv6Addr, SocketAddr};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, LdapResult, StdStream};
@@ -250,13 +250,13 @@ impl Connector {
         let all: Vec<String> = ordered.iter().map(|(name, _)| name.clone()).collect();
         let waiting = PendingAttempts::new(&self.unresponsive);
         let addresses = Mutex::new(Addresses::new(ordered, limit, &waiting));
-        let first_error = std::sync::Mutex::new(None);
+        let first_error = parking_lot::Mutex::new(None);
         let try_next = async || {
             let Some((name, stream)) = addresses.lock().await.next().await else { return Err(()) };
             let result = attempt(stream).await;
             waiting.end(&name, result.is_err());
             result.map(|done| (done, name)).map_err(|problem| {
-                first_error.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(problem);
+                first_error.lock().get_or_insert(problem);
             })
         };
         let mut max_wait = limit;
@@ -269,7 +269,7 @@ impl Connector {
         if let Ok(Ok((done, address))) = finished {
             return Ok((done, Endpoint { address, all }));
         }
-        let first_error = first_error.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let first_error = first_error.into_inner();
         Err(first_error.or_else(|| addresses.into_inner().into_error()))
     }
 

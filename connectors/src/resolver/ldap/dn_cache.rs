@@ -1,9 +1,9 @@
 //! Passes a user's distinguished name from the lookup to the password check that follows it, which saves a search.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tessera_core::user::UserId;
 use tokio::time::Instant;
 
@@ -17,7 +17,7 @@ pub(super) struct DnCache(Mutex<HashMap<UserId, (String, Instant)>>);
 
 impl DnCache {
     pub(super) fn insert(&self, uid: &UserId, dn: &str) {
-        let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.0.lock();
         if entries.len() >= ENTRIES_MAX {
             entries.clear();
         }
@@ -25,7 +25,7 @@ impl DnCache {
     }
 
     pub(super) fn take(&self, uid: &UserId) -> Option<String> {
-        let (dn, found_at) = self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(uid)?;
+        let (dn, found_at) = self.0.lock().remove(uid)?;
         (found_at.elapsed() < AGE_MAX).then_some(dn)
     }
 }

@@ -3,9 +3,10 @@
 //! Memberships are never cached: removing a user from a group takes effect at the next login.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use tessera_core::user::group::{Group, KnownGroups, normalize_dn};
 
 /// For this long, a new group can be mistaken for one that had its DN.
@@ -31,7 +32,7 @@ impl GroupCache {
     }
 
     fn lock(&self, now: Instant) -> MutexGuard<'_, Groups> {
-        let mut all = self.0.get_or_init(Mutex::default).lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.get_or_init(Mutex::default).lock();
         if all.expires_at.is_some_and(|end| end <= now) {
             *all = Groups::default();
         }

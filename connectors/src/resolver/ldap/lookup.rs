@@ -1,8 +1,8 @@
 //! Single-user lookups over a shared connection.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tokio::time::timeout;
 
 use super::error::DirectoryError;
@@ -29,12 +29,8 @@ pub(super) struct Repeats {
 }
 
 impl Repeats {
-    fn last_in_vain(&self) -> MutexGuard<'_, Option<tokio::time::Instant>> {
-        self.last_in_vain.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn are_paused(&self) -> bool {
-        self.last_in_vain().is_some_and(|at| at.elapsed() < REPEAT_PAUSE)
+        self.last_in_vain.lock().is_some_and(|at| at.elapsed() < REPEAT_PAUSE)
     }
 }
 
@@ -78,7 +74,7 @@ impl LdapResolver {
                         return Err(DirectoryError::timeout());
                     }
                     if is_slow {
-                        *self.repeats.last_in_vain() = Some(tokio::time::Instant::now());
+                        *self.repeats.last_in_vain.lock() = Some(tokio::time::Instant::now());
                     }
                     let replacement =
                         timeout(left, self.replace_connection(&shared, sent_at, deadline)).await;
@@ -100,7 +96,7 @@ impl LdapResolver {
                     return if is_timeout && all { Ok(Err(lost)) } else { Err(lost) };
                 }
                 if reconnect {
-                    *self.repeats.last_in_vain() = None;
+                    *self.repeats.last_in_vain.lock() = None;
                 }
                 Ok(self.servers.record_answer(&connection, query.base, answer).await)
             };

@@ -2,12 +2,13 @@
 //!
 //! A bind decides whether a password has expired or was reset. What entries say only explains that without a password.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ldap3::LdapResult;
 use ldap3::asn1::{PL, TagClass, parse_tag};
 use ldap3::controls::RawControl;
+use parking_lot::Mutex;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::account::AccountRestriction;
 use tessera_core::user::group::normalize_dn;
@@ -74,7 +75,7 @@ impl LdapResolver {
 
     /// A failed search counts as no policies, and is not repeated at once either.
     async fn policies(&self, deadline: Instant) -> Arc<[Entry]> {
-        let lock = || self.policy_cache.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let lock = || self.policy_cache.0.lock();
         {
             let mut cached = lock();
             let (read_at, policies) = cached.clone().unzip();

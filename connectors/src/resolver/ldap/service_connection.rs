@@ -7,8 +7,8 @@
 //! A failed server is tried last, until it answers a call or a probe in the background. The service account's bind is
 //! no such answer, because a proxy or an empty replica accepts it too.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
 use ldap3::{Ldap, LdapResult, Scope};
@@ -74,12 +74,12 @@ pub(super) struct Connection {
     id: u64,
     /// Only the first answer clears a failure, because users' binds may fail while searches work.
     has_answered: Arc<AtomicBool>,
-    last_response: Arc<std::sync::Mutex<tokio::time::Instant>>,
+    last_response: Arc<parking_lot::Mutex<tokio::time::Instant>>,
 }
 
 impl Connection {
     pub(super) fn idle_time(&self) -> Duration {
-        self.last_response.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
+        self.last_response.lock().elapsed()
     }
 
     pub(super) fn may_be_stale(&self) -> bool {
@@ -217,7 +217,7 @@ impl Servers {
             match self.connector.bind(uri, login, limit).await {
                 Ok(BoundConnection { ldap, result, endpoint }) if result.rc == 0 => {
                     let number = self.next_connection_id.fetch_add(1, Ordering::Relaxed);
-                    let last_response = Arc::new(std::sync::Mutex::new(tokio::time::Instant::now()));
+                    let last_response = Arc::new(parking_lot::Mutex::new(tokio::time::Instant::now()));
                     let (uri, endpoint) = ((*uri).to_owned(), Arc::new(endpoint));
                     return Ok(Connection {
                         ldap,
@@ -336,8 +336,7 @@ impl Servers {
             }
             _ => {}
         }
-        *connection.last_response.lock().unwrap_or_else(PoisonError::into_inner) =
-            tokio::time::Instant::now();
+        *connection.last_response.lock() = tokio::time::Instant::now();
         answer
     }
 
@@ -385,7 +384,7 @@ mod tests {
         let set_idle_time = |connection: &Connection, seconds| {
             let last_response =
                 tokio::time::Instant::now().checked_sub(Duration::from_secs(seconds)).unwrap();
-            *connection.last_response.lock().unwrap() = last_response;
+            *connection.last_response.lock() = last_response;
         };
         let first = connection().await;
         set_idle_time(&first, 50);

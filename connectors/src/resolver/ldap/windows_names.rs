@@ -3,10 +3,11 @@
 //! The name is translated to the account's login, which is then looked up with the resolver's own filter and base. A
 //! lookup by Windows name can therefore only return users that a lookup by plain login would also return.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ldap3::Scope;
+use parking_lot::Mutex;
 
 use super::entry::Entry;
 use super::error::{DirectoryError, INSUFFICIENT_ACCESS, NO_SUCH_OBJECT, REFERRAL};
@@ -51,12 +52,12 @@ pub(super) struct DomainCache(Mutex<Option<(Instant, Arc<[Domain]>)>>);
 
 impl DomainCache {
     fn get(&self) -> Option<Arc<[Domain]>> {
-        let (read_at, domains) = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        let (read_at, domains) = self.0.lock().clone()?;
         (read_at.elapsed() < NETBIOS_CACHE_TIME).then_some(domains)
     }
 
     fn set(&self, domains: Arc<[Domain]>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), domains));
+        *self.0.lock() = Some((Instant::now(), domains));
     }
 }
 

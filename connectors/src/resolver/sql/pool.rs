@@ -4,9 +4,10 @@
 //! timeout. Each connection attempt runs in its own task, so it completes and records its failure even if the caller
 //! has given up.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use sqlx::mysql::MySqlDatabaseError;
 use tessera_core::resolver::failure::{FailureCause, ResolverFailure};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -215,7 +216,7 @@ impl Database {
     /// Opens a new connection for a lookup.
     async fn session(self: &Arc<Self>, permit: &Arc<OwnedSemaphorePermit>) -> Result<Session, DatabaseError> {
         // Whatever broke the last connection probably broke all pooled ones.
-        self.pool().sessions.clear();
+        self.idle.lock().sessions.clear();
         self.check_auth_backoff()?;
         let (database, permit) = (Arc::clone(self), Arc::clone(permit));
         let connect_task = tokio::spawn(async move { (database.connect().await, permit) });
@@ -235,18 +236,14 @@ impl Database {
         )
     }
 
-    fn pool(&self) -> MutexGuard<'_, IdlePool> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Takes the most recently used session from the pool, unless it has been idle for too long.
     fn take_idle(&self) -> Option<Session> {
-        self.pool().sessions.pop().filter(|session| session.last_used.elapsed() < IDLE_TIMEOUT)
+        self.idle.lock().sessions.pop().filter(|session| session.last_used.elapsed() < IDLE_TIMEOUT)
     }
 
     fn release(self: &Arc<Self>, mut session: Session) {
         session.last_used = Instant::now();
-        let mut idle = self.pool();
+        let mut idle = self.idle.lock();
         idle.sessions.push(session);
         if !idle.has_reaper {
             idle.has_reaper = true;
@@ -256,7 +253,7 @@ impl Database {
 
     /// Fails if the credentials were rejected recently.
     fn check_auth_backoff(&self) -> Result<(), DatabaseError> {
-        match &*self.last_auth_failure.lock().unwrap_or_else(PoisonError::into_inner) {
+        match &*self.last_auth_failure.lock() {
             Some((at, error)) if at.elapsed() < AUTH_RETRY_DELAY => Err(error.clone()),
             Some(_) | None => Ok(()),
         }
@@ -271,7 +268,7 @@ impl Database {
         let problem = match timeout(CONNECT_TIMEOUT, open_session).await {
             Ok(Ok((connection, columns))) => {
                 self.failed.record_success(&self.address);
-                *self.last_auth_failure.lock().unwrap_or_else(PoisonError::into_inner) = None;
+                *self.last_auth_failure.lock() = None;
                 let columns = columns.map_err(|error| {
                     DatabaseError::Unusable(schema_failure(&error).with_server(&self.address))
                 })?;
@@ -285,7 +282,7 @@ impl Database {
                 let refusal = DatabaseError::Unreachable(to_failure(failed).with_server(&self.address));
                 // SQLSTATE class 28: invalid user name or password.
                 if error.code().is_some_and(|code| code.starts_with("28")) {
-                    let mut refused = self.last_auth_failure.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut refused = self.last_auth_failure.lock();
                     *refused = Some((Instant::now(), refusal.clone()));
                 }
                 tracing::warn!(resolver.name = %self.config.name, error = %refusal, "database refused the connection");
@@ -362,7 +359,7 @@ async fn reap_idle(database: Weak<Database>) {
     loop {
         sleep(IDLE_TIMEOUT / 2).await;
         let Some(database) = database.upgrade() else { return };
-        let mut idle = database.pool();
+        let mut idle = database.idle.lock();
         let (old, young) = std::mem::take(&mut idle.sessions)
             .into_iter()
             .partition(|session| session.last_used.elapsed() >= IDLE_TIMEOUT);
