@@ -2,7 +2,6 @@
 
 mod passwords;
 
-use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -46,6 +45,8 @@ const CONTENT_PARAMETER: &str = "content";
 const BACKGROUND_WAIT: Duration = Duration::from_secs(60);
 
 /// The node's connections to the outside world.
+#[derive(derive_more::Debug)]
+#[debug("Connectors(root_dir: {root_dir:?})")]
 pub struct Connectors {
     root_dir: PathBuf,
     resolvers: ResolverCache,
@@ -70,12 +71,6 @@ pub struct ConnectorStatus {
     pub passwd_file_fingerprints: Vec<(String, u64)>,
     /// The result of the last delivery through each provider.
     pub last_deliveries: LastDeliveries,
-}
-
-impl fmt::Debug for Connectors {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Connectors").field("root_dir", &self.root_dir).finish_non_exhaustive()
-    }
 }
 
 impl Connectors {

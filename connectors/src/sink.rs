@@ -75,16 +75,12 @@ enum Transport {
 /// Sends events to one sink and tracks which of them have arrived.
 ///
 /// After an error, drop the client and continue from [`Self::confirmed`] with a new one.
+#[derive(derive_more::Debug)]
+#[debug("SinkClient(confirmed up to {confirmed})")]
 pub struct SinkClient {
     sink: SinkV1,
     transport: Transport,
     confirmed: u64,
-}
-
-impl std::fmt::Debug for SinkClient {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "SinkClient(confirmed up to {})", self.confirmed)
-    }
 }
 
 impl SinkClient {

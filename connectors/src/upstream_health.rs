@@ -7,7 +7,6 @@
 //! server. After several consecutive timeouts, logins that have only this server use a shorter timeout.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::{Duration, Instant};
 
@@ -53,6 +52,8 @@ pub(crate) enum ServerReply<T> {
 }
 
 /// Server health observed since this node started.
+#[derive(derive_more::Debug)]
+#[debug("ServerHealth")]
 pub(crate) struct ServerHealth {
     timeouts: ServerList,
     /// The servers that have ever been slow to respond.
@@ -65,12 +66,6 @@ impl Default for ServerHealth {
     fn default() -> Self {
         let timeouts = ServerList::new(|_| RESET_AFTER);
         Self { timeouts, slow: Mutex::default(), digest_hasher: RandomState::new() }
-    }
-}
-
-impl fmt::Debug for ServerHealth {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ServerHealth").finish_non_exhaustive()
     }
 }
 

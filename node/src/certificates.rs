@@ -100,15 +100,11 @@ pub enum TlsError {
 }
 
 /// A certificate and its private key, both PEM text.
+#[derive(derive_more::Debug)]
+#[debug("IssuedCertificate")]
 pub struct IssuedCertificate {
     pub certificate_pem: String,
     pub private_key_pem: Zeroizing<String>,
-}
-
-impl std::fmt::Debug for IssuedCertificate {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("IssuedCertificate")
-    }
 }
 
 impl IssuedCertificate {
@@ -238,6 +234,8 @@ pub struct TlsFiles {
 }
 
 /// The validated TLS material of a node, as PEM text.
+#[derive(derive_more::Debug)]
+#[debug("NodeTls({days_left} days left)")]
 pub struct NodeTls {
     /// Certificate of the cluster's CA.
     pub ca_pem: Vec<u8>,
@@ -247,12 +245,6 @@ pub struct NodeTls {
     pub days_left: i64,
     /// The expiry times of the node and CA certificates.
     pub expiry: CertificateExpiry,
-}
-
-impl std::fmt::Debug for NodeTls {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "NodeTls({} days left)", self.days_left)
-    }
 }
 
 /// Loads a node's TLS files. Checks that the key matches, and that the certificate was issued by the CA, is currently
@@ -287,6 +279,8 @@ pub fn parse_pem_certificates(path: &Path, pem: &[u8]) -> Result<Vec<Certificate
 }
 
 /// The certificate and private key for HTTPS, as PEM text.
+#[derive(derive_more::Debug)]
+#[debug("ServerTls({days_left} days left)")]
 pub struct ServerTls {
     /// The certificate chain.
     pub certificate_pem: Vec<u8>,
@@ -311,12 +305,6 @@ impl ServerTls {
             own.eq_ignore_ascii_case(host)
                 || any_of.is_some_and(|own| parent.is_some_and(|parent| own.eq_ignore_ascii_case(parent)))
         })
-    }
-}
-
-impl std::fmt::Debug for ServerTls {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "ServerTls({} days left)", self.days_left)
     }
 }
 

@@ -49,16 +49,11 @@ const KEY_CHECK: &str = "key-check";
 pub type CheckValues = BTreeMap<KeyId, [u8; 8]>;
 
 /// The keys in a cluster key file.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("ClusterKeys({} keys, active {})", keys.len(), active.0)]
 pub struct ClusterKeys {
     keys: BTreeMap<KeyId, Zeroizing<[u8; KEY_BYTES]>>,
     active: KeyId,
-}
-
-impl std::fmt::Debug for ClusterKeys {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "ClusterKeys({} keys, active {})", self.keys.len(), self.active.0)
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -8,7 +8,6 @@ pub(crate) mod mail_pacer;
 mod pinned_list;
 pub(crate) mod push_wait;
 
-use std::fmt;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
@@ -63,7 +62,8 @@ const MAX_CONCURRENT_SEARCHES: usize = 2;
 pub(crate) const MAX_BACKGROUND_EMAILS: usize = 2;
 
 /// A running node. Cheap to clone; all clones refer to the same node.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("Node({})", inner.config.node.id)]
 pub struct Node {
     inner: Arc<Inner>,
 }
@@ -90,12 +90,6 @@ struct Inner {
     signing_key_lock: Arc<tokio::sync::Mutex<()>>,
     mail_pacer: MailPacer,
     dropped_rows: DroppedRows,
-}
-
-impl fmt::Debug for Node {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Node({})", self.inner.config.node.id)
-    }
 }
 
 impl Node {

@@ -11,16 +11,11 @@ use rustls::{RootCertStore, ServerConfig};
 use tokio_rustls::TlsAcceptor;
 
 /// The HTTP server's certificates, shared between clones.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("Tls")]
 pub struct Tls {
     pub(crate) acceptor: TlsAcceptor,
     certificates: Arc<Certificates>,
-}
-
-impl std::fmt::Debug for Tls {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Tls")
-    }
 }
 
 #[derive(Debug)]
@@ -45,16 +40,11 @@ impl ResolvesServerCert for Certificates {
 }
 
 /// A PEM-encoded certificate chain and private key.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, derive_more::Debug)]
+#[debug("Pem")]
 pub struct Pem<'a> {
     pub certificates: &'a [u8],
     pub private_key: &'a [u8],
-}
-
-impl std::fmt::Debug for Pem<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Pem")
-    }
 }
 
 impl Pem<'_> {

@@ -34,7 +34,8 @@ enum Value {
 }
 
 /// Parameters that the pipeline handles for every endpoint.
-#[derive(Clone, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq, derive_more::Debug)]
+#[debug("Control")]
 pub struct ControlParams {
     /// The HTTP status to use for errors, as requested by the client.
     pub httperror: Option<String>,
@@ -44,12 +45,6 @@ pub struct ControlParams {
     pub csrf_token: Option<String>,
     /// The cookie value echoed by `/userservice` and `/admin/getsession` clients. Other clients send arbitrary values.
     pub session: Option<String>,
-}
-
-impl fmt::Debug for ControlParams {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Control")
-    }
 }
 
 #[derive(Clone, Default)]

@@ -24,14 +24,9 @@ use crate::oauth::{AccessToken, TokenSlot, error_codes, parse_grant};
 const ENTRIES_MAX: usize = 100;
 
 /// This node's access tokens, keyed by a hash of the settings that they were requested with.
-#[derive(Default)]
+#[derive(Default, derive_more::Debug)]
+#[debug("TokenCache")]
 pub(super) struct TokenCache(Mutex<BTreeMap<[u8; 32], Arc<TokenSlot>>>);
-
-impl std::fmt::Debug for TokenCache {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("TokenCache").finish_non_exhaustive()
-    }
-}
 
 impl TokenCache {
     pub(super) async fn get(&self, settings: &Settings) -> Result<AccessToken, ProviderError> {

@@ -13,6 +13,8 @@ use super::definition::{Definition, DefinitionError};
 use super::{Inspection, ResolverError, ResolverFuture, UserIdResolver, local_user, matches_term, only_user};
 use crate::password::{HashSource, HashSurvey};
 
+#[derive(derive_more::Debug)]
+#[debug("ManagedResolver(users: {:?})", users.len())]
 pub(crate) struct ManagedResolver {
     name: String,
     users: Arc<[ManagedUser]>,
@@ -22,12 +24,6 @@ pub(crate) struct ManagedResolver {
     by_login: HashMap<String, Vec<usize>>,
     /// Imports reject a shared ID, but a definition may come from elsewhere.
     by_id: HashMap<String, Vec<usize>>,
-}
-
-impl std::fmt::Debug for ManagedResolver {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ManagedResolver").field("users", &self.users.len()).finish_non_exhaustive()
-    }
 }
 
 impl ManagedResolver {

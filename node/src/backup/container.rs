@@ -54,13 +54,9 @@ pub enum BackupSecret {
     Key(BackupKey),
 }
 
+#[derive(derive_more::Debug)]
+#[debug("BackupKey")]
 pub struct BackupKey(pub(super) Zeroizing<[u8; 32]>);
-
-impl std::fmt::Debug for BackupKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("BackupKey")
-    }
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct KdfCost {
@@ -242,17 +238,13 @@ fn nonce(number: u64, last: bool) -> Nonce<aes_gcm::aead::consts::U12> {
 }
 
 /// An encrypting writer. [`Encryptor::finish`] writes the last chunk; without it the file is incomplete.
+#[derive(derive_more::Debug)]
+#[debug("Encryptor(chunk {number})")]
 pub struct Encryptor<W> {
     out: W,
     cipher: Aes256Gcm,
     chunk: Zeroizing<Vec<u8>>,
     number: u64,
-}
-
-impl<W> std::fmt::Debug for Encryptor<W> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Sealer(chunk {})", self.number)
-    }
 }
 
 impl<W: Write> Encryptor<W> {
@@ -309,6 +301,8 @@ impl<W: Write> Write for Encryptor<W> {
 }
 
 /// Decrypts a file. Returns data only after its chunk is verified, and EOF only after the last chunk.
+#[derive(derive_more::Debug)]
+#[debug("Decryptor(chunk {number})")]
 pub struct Decryptor<R> {
     input: R,
     cipher: Aes256Gcm,
@@ -320,12 +314,6 @@ pub struct Decryptor<R> {
     offset: usize,
     number: u64,
     ended: bool,
-}
-
-impl<R> std::fmt::Debug for Decryptor<R> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Opener(chunk {})", self.number)
-    }
 }
 
 impl<R: Read> Decryptor<R> {

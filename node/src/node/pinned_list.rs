@@ -1,6 +1,5 @@
 //! Streams long lists in batches. All batches are read from the same pinned snapshot of the state.
 
-use std::fmt;
 use std::sync::Arc;
 
 use tessera_core::context::Request;
@@ -13,17 +12,13 @@ use crate::request::RunError;
 use crate::request::list_permits::ListPermits;
 
 /// The state snapshot and the permits that are held while the rest of a list is produced.
+#[derive(derive_more::Debug)]
+#[debug("PinnedList({permits:?})")]
 pub struct PinnedList {
     pub(super) node: Node,
     pub(super) caller: Caller,
     pub(super) state: Arc<State>,
     pub(super) permits: ListPermits,
-}
-
-impl fmt::Debug for PinnedList {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "PinnedList({:?})", self.permits)
-    }
 }
 
 impl PinnedList {

@@ -56,16 +56,12 @@ pub enum StoppedNodeError {
 }
 
 /// A node's data and keys. The node cannot start while this value exists.
+#[derive(derive_more::Debug)]
+#[debug("StoppedNode({})", config.node.id)]
 pub struct StoppedNode<'a> {
     config: &'a NodeConfig,
     store: StoppedStore,
     keyring: Keyring,
-}
-
-impl std::fmt::Debug for StoppedNode<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "StoppedNode({})", self.config.node.id)
-    }
 }
 
 impl<'a> StoppedNode<'a> {

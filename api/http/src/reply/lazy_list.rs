@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 use std::cell::RefCell;
-use std::{fmt, io};
+use std::io;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::ser::{Error as _, SerializeSeq as _};
@@ -12,6 +12,8 @@ use tessera_node::ListPermits;
 type Items<T> = Box<dyn Iterator<Item = io::Result<T>> + Send>;
 
 /// A list that serializes like a `Vec`, but only once. An error in any item aborts the reply.
+#[derive(derive_more::Debug)]
+#[debug("LazyList")]
 pub struct LazyList<T>(RefCell<Items<T>>);
 
 impl<T> LazyList<T> {
@@ -25,12 +27,6 @@ impl<T> LazyList<T> {
         T: 'static,
     {
         Self::new(permits.hold_while_iterating(items))
-    }
-}
-
-impl<T> fmt::Debug for LazyList<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("LazyList")
     }
 }
 

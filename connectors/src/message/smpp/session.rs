@@ -64,7 +64,8 @@ const IO_TIMEOUT: Duration = Duration::from_secs(3);
 const ACCOUNTS_MAX: usize = 100;
 
 /// This node's sessions, one per account.
-#[derive(Default)]
+#[derive(Default, derive_more::Debug)]
+#[debug("Sessions")]
 pub(crate) struct Sessions(Mutex<Vec<(Arc<Account>, SharedSlot)>>);
 
 type Stream = BufReader<Box<dyn tls::Stream>>;
@@ -86,12 +87,6 @@ impl SessionSlot {
     /// Returns the session if it is still open.
     fn live_session(&self) -> Option<&Session> {
         self.session.as_ref().filter(|session| !session.0.is_closed())
-    }
-}
-
-impl std::fmt::Debug for Sessions {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Sessions").finish_non_exhaustive()
     }
 }
 

@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 use std::collections::HashMap;
-use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use sha2::{Digest, Sha256};
@@ -124,7 +123,8 @@ impl User {
 ///
 /// Logins and names are normalised to Unicode form NFC, both in the file and in searches. IDs are not normalised,
 /// because stored tokens refer to them.
-#[derive(Default)]
+#[derive(Default, derive_more::Debug)]
+#[debug("Table(users: {:?})", users.len())]
 pub(super) struct Table {
     /// In the order of the file.
     users: Vec<User>,
@@ -165,12 +165,6 @@ impl InvalidLine {
 
     pub(super) fn may_have_uid(&self, uid: &str) -> bool {
         self.hides_any_user || self.uid.as_deref().is_none_or(|own| own == uid)
-    }
-}
-
-impl fmt::Debug for Table {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Table").field("users", &self.users.len()).finish_non_exhaustive()
     }
 }
 

@@ -46,6 +46,8 @@ const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
 type Rows = (Arc<Table>, Vec<Row>);
 
 /// The database of one resolver.
+#[derive(derive_more::Debug)]
+#[debug("Database(config: {config:?})")]
 pub(super) struct Database {
     pub(super) config: SqlConfig,
     options: Options,
@@ -76,12 +78,6 @@ struct IdlePool {
     sessions: Vec<Session>,
     /// Whether the task that closes idle connections is running.
     has_reaper: bool,
-}
-
-impl std::fmt::Debug for Database {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Database").field("config", &self.config).finish_non_exhaustive()
-    }
 }
 
 impl Database {
