@@ -4,8 +4,8 @@ mod builder;
 
 use std::time::{Duration, SystemTime};
 
-use reqwest::Url;
 use reqwest::header::{DATE, HeaderMap, HeaderName, RETRY_AFTER};
+use reqwest::{Response, Url};
 use tessera_core::local_host::is_local;
 
 pub(crate) use self::builder::{ProxyUrl, Route, client_builder};
@@ -38,4 +38,19 @@ pub(crate) fn describe_error(error: reqwest::Error) -> String {
     let messages = causes(&error)
         .map(|cause| cause.downcast_ref().and_then(describe_tls_error).unwrap_or_else(|| cause.to_string()));
     messages.collect::<Vec<_>>().join(": ")
+}
+
+/// Appends the reply's body to `body`. Returns false, and stops reading, once that is longer than `limit`.
+pub(crate) async fn read_body(
+    mut response: Response,
+    body: &mut Vec<u8>,
+    limit: usize,
+) -> reqwest::Result<bool> {
+    while let Some(chunk) = response.chunk().await? {
+        body.extend_from_slice(&chunk);
+        if body.len() > limit {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }

@@ -15,7 +15,7 @@ use tessera_core::secret::SecretText;
 
 use super::settings::{Settings, as_text};
 use super::{Concern, ProviderError, digest_auth, refused_error, rejection};
-use crate::http::{self, ProxyUrl, Route, describe_error, retry_after};
+use crate::http::{self, ProxyUrl, Route, describe_error, read_body, retry_after};
 use crate::tls::client_config_with_identity;
 
 /// Maximum reply size in bytes.
@@ -275,18 +275,13 @@ pub(super) async fn send(
     access: HttpAuth,
 ) -> Result<Reply, ProviderError> {
     let request = authenticate(client, request, access).await?;
-    let mut response = execute(client, request).await?;
+    let response = execute(client, request).await?;
     let status = response.status();
     let moved = status.is_redirection().then(|| redirect_target(&response));
     let retry_after = retry_after(response.headers());
     let mut body = Vec::new();
     // A truncated reply is not an error, because the gateway has already received the message.
-    while let Ok(Some(chunk)) = response.chunk().await {
-        body.extend_from_slice(&chunk);
-        if body.len() > REPLY_BYTES_MAX {
-            break;
-        }
-    }
+    let _ = read_body(response, &mut body, REPLY_BYTES_MAX).await;
     Ok(Reply {
         status: status.as_u16(),
         body: String::from_utf8_lossy(&body).into_owned(),

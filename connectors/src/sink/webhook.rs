@@ -12,7 +12,7 @@ use tessera_core::time::UnixMillis;
 use zeroize::Zeroizing;
 
 use super::{CONNECT_TIMEOUT, SinkError, splunk};
-use crate::http::{describe_error, retry_after};
+use crate::http::{describe_error, read_body, retry_after};
 
 /// Standard Webhooks recommends 15 to 30 seconds.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
@@ -131,24 +131,17 @@ impl Webhook {
     }
 
     /// The body is never reported, so that a sink cannot be used to read from internal servers.
-    async fn check(&self, mut response: Response) -> Result<(), SinkError> {
+    async fn check(&self, response: Response) -> Result<(), SinkError> {
+        let (status, retry_after) = (response.status().as_u16(), retry_after(response.headers()));
         // The connection can be reused only after the body has been read.
         let mut body = Vec::new();
-        while body.len() < REPLY_BYTES_MAX
-            && let Ok(Some(chunk)) = response.chunk().await
-        {
-            body.extend_from_slice(&chunk);
-        }
+        let _ = read_body(response, &mut body, REPLY_BYTES_MAX).await;
         let code = if self.is_splunk { splunk::reply_code(&body) } else { None };
-        match response.status().as_u16() {
+        match status {
             200..300 if self.is_splunk && code.is_none() => Err(SinkError::NotSplunk),
             200..300 => Ok(()),
-            status @ 300..400 => Err(SinkError::Redirect(status)),
-            status => Err(SinkError::Status {
-                status,
-                retry_after: retry_after(response.headers()),
-                advice: code.and_then(splunk::advice),
-            }),
+            300..400 => Err(SinkError::Redirect(status)),
+            _ => Err(SinkError::Status { status, retry_after, advice: code.and_then(splunk::advice) }),
         }
     }
 }

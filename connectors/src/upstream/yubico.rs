@@ -14,7 +14,7 @@ use tessera_core::token::yubico_verdict;
 use tokio::time::Instant;
 
 use super::{TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
-use crate::http::Route;
+use crate::http::{Route, read_body};
 use crate::tls::{Trust, TrustError};
 use crate::upstream_health::{ServerHealth, ServerReply};
 
@@ -158,18 +158,14 @@ pub(super) fn inconclusive_error(server: &str, body: &str) -> YubicoError {
     }
 }
 
-async fn read(mut response: reqwest::Response) -> Result<String, YubicoError> {
+async fn read(response: reqwest::Response) -> Result<String, YubicoError> {
     if !response.status().is_success() {
         return Err(YubicoError::Status(response.status().as_u16()));
     }
     let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(|_| YubicoError::NoResponse)? {
-        body.extend_from_slice(&chunk);
-        if body.len() > REPLY_BYTES_MAX {
-            return Err(YubicoError::Reply);
-        }
-    }
-    String::from_utf8(body).map_err(|_| YubicoError::Reply)
+    let is_whole =
+        read_body(response, &mut body, REPLY_BYTES_MAX).await.map_err(|_| YubicoError::NoResponse)?;
+    String::from_utf8(body).ok().filter(|_| is_whole).ok_or(YubicoError::Reply)
 }
 
 fn nonce() -> Result<String, YubicoError> {

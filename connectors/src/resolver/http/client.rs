@@ -14,7 +14,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep_until};
 
 use crate::error::causes;
-use crate::http::{ProxyUrl, Route, client_builder, describe_error, is_confidential, retry_after};
+use crate::http::{ProxyUrl, Route, client_builder, describe_error, is_confidential, read_body, retry_after};
 use crate::resolver::definition::{Definition, DefinitionError};
 use crate::resolver::failure_cause::io_cause;
 use crate::tls::{Trust, client_config};
@@ -205,7 +205,7 @@ impl HttpClient {
     /// logins of all users.
     pub(super) async fn send_once(&self, request: RequestBuilder) -> Result<Reply> {
         let _permit = self.permits.acquire().await;
-        let mut response = request.send().await.map_err(transport_failure)?;
+        let response = request.send().await.map_err(transport_failure)?;
         let mut reply = Reply {
             status: response.status().as_u16(),
             body: Value::Null,
@@ -214,11 +214,8 @@ impl HttpClient {
             retry_after: retry_after(response.headers()),
         };
         let mut bytes = Vec::new();
-        while let Some(chunk) = response.chunk().await.map_err(transport_failure)? {
-            if bytes.len() + chunk.len() > REPLY_BYTES_MAX {
-                return Ok(Reply { is_oversized: true, ..reply });
-            }
-            bytes.extend_from_slice(&chunk);
+        if !read_body(response, &mut bytes, REPLY_BYTES_MAX).await.map_err(transport_failure)? {
+            return Ok(Reply { is_oversized: true, ..reply });
         }
         let is_small = bytes.len() <= INLINE_BYTES_MAX;
         let parse = move || serde_json::from_slice::<Value>(&bytes).unwrap_or_default();

@@ -10,6 +10,7 @@ use tessera_core::decision::upstream_request::{Endpoint, ServiceAccount};
 use tokio::time::Instant;
 
 use super::error::ForwardError;
+use crate::http::read_body;
 use crate::upstream::root_cause;
 
 /// privacyIDEA's challenges contain several images for each security key.
@@ -139,13 +140,9 @@ fn transfer_error(error: &reqwest::Error) -> ForwardError {
     if error.is_timeout() { ForwardError::Timeout } else { ForwardError::MalformedReply }
 }
 
-async fn read(mut response: Response) -> Result<String, ForwardError> {
+async fn read(response: Response) -> Result<String, ForwardError> {
     let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(|error| transfer_error(&error))? {
-        body.extend_from_slice(&chunk);
-        if body.len() > REPLY_BYTES_MAX {
-            return Err(ForwardError::Reply);
-        }
-    }
-    String::from_utf8(body).map_err(|_| ForwardError::Reply)
+    let is_whole =
+        read_body(response, &mut body, REPLY_BYTES_MAX).await.map_err(|error| transfer_error(&error))?;
+    String::from_utf8(body).ok().filter(|_| is_whole).ok_or(ForwardError::Reply)
 }
