@@ -32,6 +32,7 @@ use std::sync::Arc;
 
 pub use self::duration::{format_duration, parse_duration};
 pub(crate) use self::formats::base_url;
+pub use self::formats::is_network;
 pub use self::formats::{PATH_PROBLEM, has_path, parse_address};
 pub use self::spec::Spec;
 pub use self::table::all;

@@ -20,6 +20,7 @@ use std::time::Duration;
 use tessera_core::decide::admins::api_key::DeclareApiKey;
 use tessera_core::decide::admins::stored_session::SESSION_SECONDS_MAX;
 use tessera_core::secret::SecretText;
+use tessera_core::settings::is_network;
 use tracing::level_filters::LevelFilter;
 use zeroize::Zeroizing;
 
@@ -383,18 +384,6 @@ fn read_names(reader: &mut Reader<'_>, key: &str, known: &[&str]) -> Option<Vec<
 
 fn read_networks(reader: &mut Reader<'_>, key: &str) -> Option<Vec<String>> {
     reader.take_list(key, is_network, "addresses and networks, such as [\"127.0.0.1\", \"10.0.0.0/8\"]")
-}
-
-fn is_network(text: &str) -> bool {
-    let (address, prefix) = match text.split_once('/') {
-        Some((address, prefix)) => (address, prefix.parse::<u8>().ok()),
-        None => (text, Some(0)),
-    };
-    match (address.parse(), prefix) {
-        (Ok(IpAddr::V4(_)), Some(prefix)) => prefix <= 32,
-        (Ok(IpAddr::V6(_)), Some(prefix)) => prefix <= 128,
-        _ => false,
-    }
 }
 
 fn read_session(reader: &mut Reader<'_>) -> SessionSection {

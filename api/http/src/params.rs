@@ -4,7 +4,6 @@
 //! Control parameters, which apply to every endpoint, are stored separately. Values may be passwords, so `Debug` prints
 //! only names.
 
-mod boolean;
 mod decode;
 mod spelling;
 
@@ -17,11 +16,11 @@ use percent_encoding::percent_decode_str;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
+use tessera_core::settings::parse_bool;
 use tessera_texts::text;
 
 use crate::endpoint_doc::Doc;
 
-pub(crate) use self::boolean::parse_bool;
 pub use self::decode::{BodyKind, DecodeError, decode};
 
 /// Requests with more parameters than this are rejected as too large.

@@ -99,7 +99,9 @@ fn is_date_format(text: &str) -> bool {
     directives > 0
 }
 
-fn is_network(item: &str) -> bool {
+/// Returns true for an IP address, with or without a prefix length.
+#[must_use]
+pub fn is_network(item: &str) -> bool {
     let (address, prefix) =
         item.split_once('/').map_or((item, None), |(address, prefix)| (address, Some(prefix)));
     address.parse::<IpAddr>().is_ok_and(|address| {

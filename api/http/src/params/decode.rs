@@ -312,6 +312,23 @@ mod tests {
     }
 
     #[test]
+    fn parses_booleans() {
+        for (text, value) in [
+            ("1", Some(true)),
+            ("Yes", Some(true)),
+            ("TRUE", Some(true)),
+            ("0", Some(false)),
+            ("no", Some(false)),
+            ("False", Some(false)),
+            ("on", None),
+            ("", None),
+            ("2", None),
+        ] {
+            assert_eq!(form("", &format!("a={text}")).flag("a").ok().flatten(), value, "{text}");
+        }
+    }
+
+    #[test]
     fn malformed_json_is_refused() {
         for body in ["", "{", "[]", "\"text\"", "{\"a\":1} x", "nul"] {
             assert_eq!(
