@@ -21,6 +21,7 @@ use rustls::sign::CertifiedKey;
 use tessera_connectors::crypto_provider;
 use tessera_core::decide::system::doctor::{self, CertificateExpiry};
 use tessera_core::time::UnixMillis;
+pub use tessera_raft::{member_name, node_name};
 use time::{Duration, OffsetDateTime};
 use x509_parser::extensions::GeneralName;
 use zeroize::Zeroizing;
@@ -37,19 +38,6 @@ const NODE_VALIDITY: Duration = Duration::days(825);
 /// A node warns at startup if its certificate expires within this many days.
 pub const EXPIRY_WARNING_DAYS: i64 = doctor::EXPIRY_WARNING_DAYS;
 const PEM_BYTES_MAX: u64 = 256 * 1024;
-
-/// Returns the DNS name that identifies a node of a cluster.
-#[must_use]
-pub fn node_name(cluster_id: &str, node_id: u64) -> String {
-    format!("node-{node_id}.{cluster_id}.tessera")
-}
-
-/// Returns the DNS name shared by all nodes of a cluster. A joining node uses it, since it does not know its peers'
-/// IDs.
-#[must_use]
-pub fn member_name(cluster_id: &str) -> String {
-    format!("member.{cluster_id}.tessera")
-}
 
 #[derive(Debug, thiserror::Error)]
 pub enum IssueError {
@@ -398,9 +386,8 @@ fn expires_at(certificate: &CertificateDer<'_>) -> Option<UnixMillis> {
 }
 
 fn days_left(certificate: &CertificateDer<'_>) -> i64 {
-    let Ok((_, parsed)) = x509_parser::parse_x509_certificate(certificate) else { return 0 };
-    let end = parsed.validity().not_after.timestamp();
-    (end - OffsetDateTime::now_utc().unix_timestamp()) / Duration::DAY.whole_seconds()
+    let Some(end) = expires_at(certificate) else { return 0 };
+    (end.seconds().cast_signed() - OffsetDateTime::now_utc().unix_timestamp()) / Duration::DAY.whole_seconds()
 }
 
 #[cfg(test)]

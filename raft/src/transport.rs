@@ -43,12 +43,14 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(2);
 
 /// Returns the DNS name in a node's certificate.
-pub(crate) fn node_name(node: NodeId, cluster: &str) -> String {
+#[must_use]
+pub fn node_name(cluster: &str, node: NodeId) -> String {
     format!("node-{node}.{cluster}.tessera")
 }
 
 /// Returns the DNS name shared by all node certificates. Joining nodes use it because they know no peer IDs yet.
-pub(crate) fn member_name(cluster: &str) -> String {
+#[must_use]
+pub fn member_name(cluster: &str) -> String {
     format!("member.{cluster}.tessera")
 }
 
@@ -100,7 +102,7 @@ mod tests {
     #[test]
     fn node_name_round_trips() {
         for node in [0, 1, 17, u64::MAX] {
-            assert_eq!(parse_node_name(&node_name(node, CLUSTER), CLUSTER), Some(node));
+            assert_eq!(parse_node_name(&node_name(CLUSTER, node), CLUSTER), Some(node));
         }
     }
 

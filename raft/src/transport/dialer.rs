@@ -113,7 +113,7 @@ impl Dialer {
             }
             (result, _) => result?,
         };
-        let name = target.map_or_else(|| member_name(&self.cluster), |id| node_name(id, &self.cluster));
+        let name = target.map_or_else(|| member_name(&self.cluster), |id| node_name(&self.cluster, id));
         Ok(self.tls.load_full().connect(name, stream.into_inner()).await?)
     }
 
