@@ -12,8 +12,9 @@ use std::time::Duration;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::maintenance::LOG_LEVEL;
 use tessera_core::settings::Settings;
-use tracing_subscriber::EnvFilter;
-use tracing_subscriber::util::TryInitError;
+use tracing_subscriber::layer::SubscriberExt as _;
+use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
+use tracing_subscriber::{EnvFilter, Layer as _, Registry, reload};
 
 use self::raft_noise::HideRaftNoise;
 use self::request_context::WithRequestContext;
@@ -24,7 +25,7 @@ use crate::config::{LogFormat, LogSection, is_log_level};
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Replaces the active log filter.
-static RELOAD_HOOK: OnceLock<Box<dyn Fn(EnvFilter) + Send + Sync>> = OnceLock::new();
+static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
 
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
@@ -36,30 +37,17 @@ pub enum TelemetryError {
 
 /// Starts logging for the whole process.
 pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
-    use tracing_subscriber::layer::SubscriberExt as _;
-    use tracing_subscriber::util::SubscriberInitExt as _;
-
-    let filter = filter_for(&log.level)?;
+    let (filter, handle) = reload::Layer::new(filter_for(&log.level)?);
     // A failed write would be reported with `eprintln!`, which panics if the log is on a full disk.
-    let builder = tracing_subscriber::fmt()
-        .log_internal_errors(false)
-        .with_env_filter(filter)
-        .with_writer(std::io::stderr);
-    match log.format {
-        LogFormat::Text => {
-            let builder = builder.map_event_format(WithRequestContext).with_filter_reloading();
-            let handle = builder.reload_handle();
-            builder.finish().with(HideRaftNoise).try_init()?;
-            set_reload_hook(move |filter| handle.reload(filter).is_ok());
-        }
+    let text = tracing_subscriber::fmt::layer().log_internal_errors(false).with_writer(std::io::stderr);
+    let output = match log.format {
+        LogFormat::Text => text.map_event_format(WithRequestContext).boxed(),
         LogFormat::Json => {
-            let builder = builder.json().flatten_event(true).with_span_list(false);
-            let builder = builder.map_event_format(WithRequestContext).with_filter_reloading();
-            let handle = builder.reload_handle();
-            builder.finish().with(HideRaftNoise).try_init()?;
-            set_reload_hook(move |filter| handle.reload(filter).is_ok());
+            text.json().flatten_event(true).with_span_list(false).map_event_format(WithRequestContext).boxed()
         }
-    }
+    };
+    Registry::default().with(filter).with(output).with(HideRaftNoise).try_init()?;
+    FILTER.get_or_init(|| handle);
     Ok(())
 }
 
@@ -69,25 +57,17 @@ fn filter_for(levels: &str) -> Result<EnvFilter, tracing_subscriber::filter::Par
     EnvFilter::try_new(format!("ldap3::conn=off,rustls=error,{levels}"))
 }
 
-fn set_reload_hook(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
-    // Logging is initialized only once per process.
-    let _ = RELOAD_HOOK.set(Box::new(move |filter| {
-        if !reload(filter) {
-            tracing::warn!("failed to change the log level");
-        }
-    }));
-}
-
 /// Applies the replicated log levels (`/maintenance/setLogLevel`) on top of the node's locally configured levels.
 pub(crate) async fn watch_log_levels(local_levels: String, configuration: impl Fn() -> Arc<Configuration>) {
-    let Some(reload) = RELOAD_HOOK.get() else { return };
+    let Some(handle) = FILTER.get() else { return };
     let mut active = local_levels.clone();
     loop {
         tokio::time::sleep(INTERVAL).await;
         let requested = merge_levels(&local_levels, &configuration().settings);
         if requested != active {
-            match filter_for(&requested) {
-                Ok(filter) => reload(filter),
+            match filter_for(&requested).map(|filter| handle.reload(filter)) {
+                Ok(Ok(())) => {}
+                Ok(Err(error)) => tracing::warn!(%error, "failed to change the log level"),
                 Err(error) => tracing::warn!(error = %error, "the replicated log levels are invalid"),
             }
             active = requested;
