@@ -2,6 +2,8 @@
 //!
 //! The header is mandatory for trusted proxies and is never read from other peers. Otherwise a client could pose as
 //! the proxy by omitting the header, or as any other client by forging it.
+//!
+//! `ppp` would replace only the two short parsers, but not the exact reads, and needs an older `thiserror`.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};

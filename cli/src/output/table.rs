@@ -1,4 +1,7 @@
 //! Layout of plain-text tables, at their natural width or fitted to a terminal.
+//!
+//! `comfy-table` would replace only the choice of widths. It cannot print a cell underneath its row, and it wraps cells
+//! of more than 65,535 characters even for scripts.
 
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 

@@ -2,6 +2,9 @@
 //!
 //! Each error names the key and the line or environment variable where it was set. Errors never quote a value or any
 //! part of a line, because it could be a password.
+//!
+//! serde's derives would save little: their errors quote values and stop at the first, and environment variables have
+//! no types, so both would still need code like this.
 
 use std::collections::BTreeMap;
 use std::fmt;

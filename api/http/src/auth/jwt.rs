@@ -1,7 +1,7 @@
 //! The session token: a JWT with HMAC-SHA-256 (RFC 7519, RFC 7515).
 //!
-//! Implemented here because it is a single MAC with a fixed header. A JWT library would add RSA, elliptic curves and
-//! algorithm selection, a known attack vector. Tokens with any other header are rejected.
+//! This is a single MAC with a fixed header, and tokens with any other header are rejected. `jsonwebtoken` would save
+//! nothing, because it would need this MAC in our provider and checks times against the system's clock.
 
 use data_encoding::BASE64URL_NOPAD;
 use hmac::Hmac;

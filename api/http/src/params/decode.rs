@@ -1,4 +1,7 @@
 //! Decodes parameters from the query string and body.
+//!
+//! Multipart bodies are parsed here, because `multer` takes a file with a Latin-1 name for a text field, and misreads
+//! the fields without a body that Werkzeug sends.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
