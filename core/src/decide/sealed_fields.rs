@@ -1,132 +1,119 @@
 //! Enumerates the encrypted fields of every record type, for counting and re-encryption.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
-    AdminV1, Channel, ClusterSecretV1, ConfigChangeV1, ForeignPin, InfoValue, InvitationJobV1, Key,
-    MessageV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, Record, ResolverV1,
-    SettingV1, SettingValue, SigningKeyV1, SinkV1, TokenV1, UndoEntryV1,
+    Channel, InfoValue, InvitationJobV1, Key, Parameter, Pin, PolicyV1, RadiusClientV1, RadiusCredential,
+    Record, SettingValue, TokenV1,
 };
-use crate::secret::{PinHash, Purpose, Sealed};
+use crate::secret::{KeyId, PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_context};
-use crate::user::{ProviderName, SinkName};
+use crate::user::ProviderName;
 
 /// Receives a secret's purpose, associated data and ciphertext, and optionally returns a replacement.
 pub type SealedVisitor<'a, E> = &'a mut dyn FnMut(Purpose, &str, &Sealed) -> Result<Option<Sealed>, E>;
 
+/// Like [`SealedVisitor`], but replaces the secret in place.
+type FieldVisitor<'a, E> = &'a mut dyn FnMut(Purpose, &str, &mut Sealed) -> Result<(), E>;
+
 impl Record {
-    /// Calls `visit` on each encrypted secret. Returns the updated record, or `None` if nothing was replaced.
-    #[expect(clippy::too_many_lines, reason = "lists every record type")]
-    pub fn reseal<E>(&self, key: &Key, visit: SealedVisitor<'_, E>) -> Result<Option<Self>, E> {
-        Ok(match (self, key) {
+    /// Copies the contents of a record that has secrets, if they are shared.
+    fn visit_sealed<E>(&mut self, key: &Key, visit: FieldVisitor<'_, E>) -> Result<(), E> {
+        match (self, key) {
             (Self::Token(token), Key::Token(serial)) => {
-                reseal_token(token, serial.as_str(), visit)?.map(|token| Self::Token(Arc::new(token)))
+                visit_token(Arc::make_mut(token), serial.as_str(), visit)
             }
-            (Self::Undo(entry), _) => reseal_undo_entry(entry, visit)?,
+            (Self::Undo(entry), _) => {
+                let entry = Arc::make_mut(entry);
+                visit_token(&mut entry.token, entry.serial.as_str(), visit)
+            }
             (Self::Resolver(resolver), Key::Resolver(name)) => {
-                reseal_resolver(resolver, name.as_str(), visit)?.map(|new| Self::Resolver(Arc::new(new)))
+                Arc::make_mut(resolver).parameters.iter_mut().try_for_each(|(parameter, value)| match value {
+                    Parameter::Secret(sealed) => {
+                        visit(Purpose::Resolver, &format!("{name}/{parameter}"), sealed)
+                    }
+                    Parameter::Plain(_) => Ok(()),
+                })
             }
-            (Self::Setting(setting), Key::Setting(name)) => {
-                reseal_setting(setting, name.as_str(), visit)?.map(|new| Self::Setting(Arc::new(new)))
-            }
+            (Self::Setting(setting), Key::Setting(name)) => match &mut Arc::make_mut(setting).value {
+                SettingValue::Secret(sealed) => visit(Purpose::Setting, name.as_str(), sealed),
+                SettingValue::Plain(_) => Ok(()),
+            },
             (Self::Admin(admin), Key::Admin(login)) => {
-                let password = visit(Purpose::Administrator, login.as_str(), &admin.password)?;
-                password.map(|password| Self::Admin(Arc::new(AdminV1 { password })))
+                visit(Purpose::Administrator, login.as_str(), &mut Arc::make_mut(admin).password)
             }
             (Self::ClusterSecret(secret), Key::ClusterSecret(name)) => {
-                let secret = visit(Purpose::Cluster, name, &secret.secret)?;
-                secret.map(|secret| Self::ClusterSecret(Arc::new(ClusterSecretV1 { secret })))
+                visit(Purpose::Cluster, name, &mut Arc::make_mut(secret).secret)
             }
-            (Self::ConfigChange(change), Key::ConfigChange(id)) => reseal_config_change(change, id, visit)?,
-            (Self::Policy(policy), _) => reseal_policy(policy, visit)?.map(Arc::new).map(Self::Policy),
+            (Self::ConfigChange(change), Key::ConfigChange(version)) => {
+                let details = Arc::make_mut(change).details.as_mut();
+                details.map_or(Ok(()), |sealed| visit(Purpose::ConfigChange, version, sealed))
+            }
+            (Self::Policy(policy), _) => visit_policy(Arc::make_mut(policy), visit),
             (Self::Provider(provider), Key::Provider(channel, name)) => {
-                reseal_provider(provider, &provider_encryption_context(*channel, name), visit)?
-                    .map(|new| Self::Provider(Arc::new(new)))
+                let (provider, context) =
+                    (Arc::make_mut(provider), provider_encryption_context(*channel, name));
+                visit(Purpose::Provider, &context, &mut provider.config)?;
+                let Some(password) = &mut provider.managed else { return Ok(()) };
+                visit(Purpose::Provider, &provider_password_context(&context), password)
             }
-            (Self::Message(message), Key::Message(id)) => reseal_message(message, id.as_str(), visit)?,
-            (Self::Sink(sink), Key::Sink(name)) => reseal_sink(sink, name, visit)?,
-            (_, Key::RadiusClient(name)) => reseal_radius_client(self, name.as_str(), visit)?,
-            (Self::InvitationJob(job), _) => reseal_invitation_job(job, visit)?,
-            (Self::SigningKeys(keys), _) => reseal_signing_keys(keys, visit)?,
-            // These records have no secrets. This arm also covers key/record type mismatches, which cannot occur.
-            // It is the one list that a new record cannot miss: also take the other steps in `crate::record`.
-            (
-                Self::Token(_)
-                | Self::Usage(_)
-                | Self::Challenge(_)
-                | Self::Realm(_)
-                | Self::Resolver(_)
-                | Self::Setting(_)
-                | Self::Admin(_)
-                | Self::Revocation(_)
-                | Self::ClusterSecret(_)
-                | Self::Reply(_)
-                | Self::AuditAnchor(_)
-                | Self::AuditGaps(_)
-                | Self::FormatLevel(_)
-                | Self::Nodes(_)
-                | Self::Provider(_)
-                | Self::Message(_)
-                | Self::ReportFloors(_)
-                | Self::Sink(_)
-                | Self::Application(_)
-                | Self::ApplicationV2(_)
-                | Self::ApplicationV3(_)
-                | Self::SinkCursor(_)
-                | Self::SinkFraming(_)
-                | Self::OidcSession(_)
-                | Self::ProvenSession(_)
-                | Self::OidcSubject(_)
-                | Self::ResolverHistory(_)
-                | Self::MovedAccounts(_)
-                | Self::ResolverLinks(_)
-                | Self::Blocks(_)
-                | Self::Departure(_)
-                | Self::Absence(_)
-                | Self::ConfigHistory(_)
-                | Self::ConfigChange(_)
-                | Self::ApiKey(_)
-                | Self::Session(_)
-                | Self::RadiusClient(_)
-                | Self::RadiusClientV2(_)
-                | Self::CachedLogin(_)
-                | Self::ChallengeOrigin(_)
-                | Self::ChallengeOriginV2(_)
-                | Self::Quota(_)
-                | Self::UsedOtps(_)
-                | Self::AdminRecovery(_)
-                | Self::Notice(_)
-                | Self::Leavers(_)
-                | Self::LeaverMark(_)
-                | Self::TokenTrust(_)
-                | Self::RequiredFactor(_)
-                | Self::LastBackup(_)
-                | Self::SetupTokens(_)
-                | Self::RoleBindings(_)
-                | Self::InvitationRecipients(_)
-                | Self::MigratedToken(_)
-                | Self::MigratedItem(_)
-                | Self::LearnedLogins(_)
-                | Self::FamiliarNetworks(_)
-                | Self::UnfamiliarFailures(_)
-                | Self::SourceFailures(_)
-                | Self::Counter(_)
-                | Self::Increment
-                | Self::SourceBlock(_)
-                | Self::PasswordHint(_)
-                | Self::SignedOut(_)
-                | Self::Upgrades(_),
-                _,
-            ) => None,
-        })
+            (Self::Message(message), Key::Message(id)) => {
+                visit(Purpose::Message, id.as_str(), &mut Arc::make_mut(message).content)
+            }
+            (Self::Sink(sink), Key::Sink(name)) => {
+                let mut secrets = Arc::make_mut(sink).secrets.iter_mut();
+                secrets.try_for_each(|(kind, sealed)| {
+                    visit(Purpose::Sink, &kind.encryption_context(name), sealed)
+                })
+            }
+            (Self::RadiusClient(client), Key::RadiusClient(name)) => {
+                visit_radius_client(client, name.as_str(), visit)
+            }
+            (Self::RadiusClientV2(client), Key::RadiusClient(name)) => {
+                visit_radius_client(&mut Arc::make_mut(client).base, name.as_str(), visit)
+            }
+            (Self::InvitationJob(job), _) => visit(
+                Purpose::Message,
+                &InvitationJobV1::seal_context(job.id),
+                &mut Arc::make_mut(job).link_key,
+            ),
+            (Self::SigningKeys(keys), _) => {
+                let mut keys = Arc::make_mut(keys).iter_mut();
+                keys.try_for_each(|key| visit(Purpose::SigningKey, &key.id, &mut key.private_key))
+            }
+            // The golden tests check that the other records have no secrets.
+            _ => Ok(()),
+        }
+    }
+
+    /// Calls `visit` on each encrypted secret. Returns the updated record, or `None` if nothing was replaced.
+    pub fn reseal<E>(&self, key: &Key, visit: SealedVisitor<'_, E>) -> Result<Option<Self>, E> {
+        let (mut record, mut is_changed) = (self.clone(), false);
+        record.visit_sealed(key, &mut |purpose, context, sealed| {
+            if let Some(fresh) = visit(purpose, context, sealed)? {
+                (*sealed, is_changed) = (fresh, true);
+            }
+            Ok(())
+        })?;
+        Ok(is_changed.then_some(record))
+    }
+
+    /// Returns the cluster key of each encrypted secret. It consumes the record, so that a scan copies nothing.
+    pub(crate) fn sealing_keys(mut self, key: &Key) -> Vec<KeyId> {
+        let mut ids = Vec::new();
+        let Ok(()) = self.visit_sealed::<Infallible>(key, &mut |_, _, sealed| {
+            ids.push(sealed.key);
+            Ok(())
+        });
+        ids
     }
 
     /// Returns true if the record contains an encrypted secret.
     #[must_use]
     pub fn has_sealed(&self, key: &Key) -> bool {
-        // Return an error to stop at the first secret.
-        self.reseal(key, &mut |_, _, _| Err(())).is_err()
+        !self.clone().sealing_keys(key).is_empty()
     }
 
     #[must_use]
@@ -160,169 +147,61 @@ const fn hashed(pin: &Pin) -> Option<&PinHash> {
     }
 }
 
-fn reseal_token<E>(token: &TokenV1, serial: &str, visit: SealedVisitor<'_, E>) -> Result<Option<TokenV1>, E> {
-    let mut visit_optional = |purpose, sealed: Option<&Sealed>| match sealed {
-        Some(sealed) => visit(purpose, serial, sealed),
-        None => Ok(None),
-    };
-    let seed = visit_optional(Purpose::Seed, token.seed.as_ref())?;
-    let user_pin = visit_optional(Purpose::UserPin, token.user_pin.as_ref())?;
-    let pin = match &token.pin {
-        Pin::Reversible(sealed) => visit_optional(Purpose::UserPin, Some(sealed))?.map(Pin::Reversible),
-        Pin::Foreign(foreign) => visit_optional(Purpose::ForeignPin, Some(&foreign.hash))?
-            .map(|hash| Pin::Foreign(ForeignPin { salt: foreign.salt, hash })),
-        Pin::Unset | Pin::Hashed(_) => None,
-    };
-    let shared = match token.info.get(SHARED_SECRET) {
-        Some(InfoValue::Text(text)) => match Sealed::from_text(text) {
-            Some(sealed) => visit(Purpose::Seed, &shared_secret_context(serial), &sealed)?,
-            None => None,
-        },
-        Some(_) | None => None,
-    };
-    if seed.is_none() && user_pin.is_none() && pin.is_none() && shared.is_none() {
-        return Ok(None);
+fn visit_token<E>(token: &mut TokenV1, serial: &str, visit: FieldVisitor<'_, E>) -> Result<(), E> {
+    if let Some(seed) = &mut token.seed {
+        visit(Purpose::Seed, serial, seed)?;
     }
-    let mut token = token.clone();
-    if let Some(shared) = shared {
-        token.info.insert(SHARED_SECRET.into(), InfoValue::Text(shared.to_text().into()));
+    if let Some(user_pin) = &mut token.user_pin {
+        visit(Purpose::UserPin, serial, user_pin)?;
     }
-    token.seed = seed.or(token.seed);
-    token.user_pin = user_pin.or(token.user_pin);
-    token.pin = pin.unwrap_or(token.pin);
-    Ok(Some(token))
+    match &mut token.pin {
+        Pin::Reversible(pin) => visit(Purpose::UserPin, serial, pin)?,
+        Pin::Foreign(foreign) => visit(Purpose::ForeignPin, serial, &mut foreign.hash)?,
+        Pin::Unset | Pin::Hashed(_) => {}
+    }
+    if let Some(InfoValue::Text(text)) = token.info.get_mut(SHARED_SECRET)
+        && let Some(mut sealed) = Sealed::from_text(text)
+    {
+        visit(Purpose::Seed, &shared_secret_context(serial), &mut sealed)?;
+        *text = sealed.to_text().into();
+    }
+    Ok(())
 }
 
-fn reseal_sink<E>(sink: &SinkV1, name: &SinkName, visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {
-    let mut changed = None;
-    for (kind, sealed) in &sink.secrets {
-        if let Some(fresh) = visit(Purpose::Sink, &kind.encryption_context(name), sealed)? {
-            changed.get_or_insert_with(|| sink.clone()).secrets.insert(*kind, fresh);
-        }
-    }
-    Ok(changed.map(Arc::new).map(Record::Sink))
-}
-
-fn reseal_signing_keys<E>(keys: &[SigningKeyV1], visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {
-    let mut resealed = keys.to_vec();
-    for key in &mut resealed {
-        if let Some(fresh) = visit(Purpose::SigningKey, &key.id, &key.private_key)? {
-            key.private_key = fresh;
-        }
-    }
-    Ok((resealed != keys).then(|| Record::SigningKeys(resealed.into())))
-}
-
-fn reseal_undo_entry<E>(entry: &UndoEntryV1, visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {
-    let fresh = reseal_token(&entry.token, entry.serial.as_str(), visit)?;
-    Ok(fresh.map(|token| Record::Undo(Arc::new(UndoEntryV1 { token, ..entry.clone() }))))
-}
-
-fn reseal_resolver<E>(
-    resolver: &ResolverV1,
+fn visit_radius_client<E>(
+    client: &mut Arc<RadiusClientV1>,
     name: &str,
-    visit: SealedVisitor<'_, E>,
-) -> Result<Option<ResolverV1>, E> {
-    let mut changed = None;
-    for (parameter, value) in &resolver.parameters {
-        let Parameter::Secret(sealed) = value else { continue };
-        let Some(fresh) = visit(Purpose::Resolver, &format!("{name}/{parameter}"), sealed)? else { continue };
-        let new = changed.get_or_insert_with(|| resolver.clone());
-        new.parameters.insert(parameter.clone(), Parameter::Secret(fresh));
-    }
-    Ok(changed)
-}
-
-fn reseal_provider<E>(
-    provider: &ProviderV1,
-    context: &str,
-    visit: SealedVisitor<'_, E>,
-) -> Result<Option<ProviderV1>, E> {
-    let config = visit(Purpose::Provider, context, &provider.config)?;
-    let managed = match &provider.managed {
-        Some(password) => visit(Purpose::Provider, &provider_password_context(context), password)?,
-        None => None,
-    };
-    if config.is_none() && managed.is_none() {
-        return Ok(None);
-    }
-    let mut new = provider.clone();
-    new.config = config.unwrap_or(new.config);
-    new.managed = managed.or(new.managed);
-    Ok(Some(new))
-}
-
-fn reseal_radius_client<E>(
-    record: &Record,
-    name: &str,
-    visit: SealedVisitor<'_, E>,
-) -> Result<Option<Record>, E> {
-    let Some((client, options)) = record.to_radius_client() else { return Ok(None) };
-    let RadiusCredential::Secret(secret) = &client.credential else { return Ok(None) };
-    let fresh = visit(Purpose::RadiusClient, name, secret)?.map(RadiusCredential::Secret);
-    Ok(fresh.map(|credential| {
-        Record::radius_client(
-            Arc::new(RadiusClientV1 { credential, ..Arc::unwrap_or_clone(client) }),
-            options,
-        )
-    }))
-}
-
-fn reseal_message<E>(
-    message: &MessageV1,
-    id: &str,
-    visit: SealedVisitor<'_, E>,
-) -> Result<Option<Record>, E> {
-    let fresh = visit(Purpose::Message, id, &message.content)?;
-    Ok(fresh.map(|content| Record::Message(Arc::new(MessageV1 { content, ..message.clone() }))))
-}
-
-fn reseal_invitation_job<E>(job: &InvitationJobV1, visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {
-    let fresh = visit(Purpose::Message, &InvitationJobV1::seal_context(job.id), &job.link_key)?;
-    Ok(fresh.map(|link_key| Record::InvitationJob(Arc::new(InvitationJobV1 { link_key, ..job.clone() }))))
-}
-
-fn reseal_config_change<E>(
-    change: &ConfigChangeV1,
-    version: &str,
-    visit: SealedVisitor<'_, E>,
-) -> Result<Option<Record>, E> {
-    let Some(details) = &change.details else { return Ok(None) };
-    let fresh = visit(Purpose::ConfigChange, version, details)?;
-    Ok(fresh.map(|fresh| {
-        Record::ConfigChange(Arc::new(ConfigChangeV1 { details: Some(fresh), ..change.clone() }))
-    }))
-}
-
-fn reseal_setting<E>(
-    setting: &SettingV1,
-    name: &str,
-    visit: SealedVisitor<'_, E>,
-) -> Result<Option<SettingV1>, E> {
-    let SettingValue::Secret(sealed) = &setting.value else { return Ok(None) };
-    let fresh = visit(Purpose::Setting, name, sealed)?;
-    Ok(fresh.map(|fresh| SettingV1 { value: SettingValue::Secret(fresh), ..setting.clone() }))
+    visit: FieldVisitor<'_, E>,
+) -> Result<(), E> {
+    let RadiusCredential::Secret(secret) = &mut Arc::make_mut(client).credential else { return Ok(()) };
+    visit(Purpose::RadiusClient, name, secret)
 }
 
 /// Visits the `forward_server` secrets. An unparsable action is skipped; this should not happen, because such actions
 /// are never stored.
-fn reseal_policy<E>(policy: &PolicyV1, visit: SealedVisitor<'_, E>) -> Result<Option<PolicyV1>, E> {
-    match replace_sealed(&policy.action, |sealed| visit(Purpose::Policy, SEAL_CONTEXT, sealed)) {
-        Ok(action) if action == *policy.action => Ok(None),
-        Ok(action) => Ok(Some(PolicyV1 { action: action.into(), ..policy.clone() })),
-        Err(ForwardError::Items(_)) => Ok(None),
-        Err(ForwardError::Seal(error)) => Err(error),
+fn visit_policy<E>(policy: &mut PolicyV1, visit: FieldVisitor<'_, E>) -> Result<(), E> {
+    let replace = |sealed: &Sealed| {
+        let mut fresh = sealed.clone();
+        visit(Purpose::Policy, SEAL_CONTEXT, &mut fresh)?;
+        Ok((fresh != *sealed).then_some(fresh))
+    };
+    match replace_sealed(&policy.action, replace) {
+        Ok(action) => policy.action = action.into(),
+        Err(ForwardError::Items(_)) => {}
+        Err(ForwardError::Seal(error)) => return Err(error),
     }
+    Ok(())
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
-    use std::convert::Infallible;
 
     use super::*;
-    use crate::record::{ResolverKind, TokenInfo, TokenType};
-    use crate::secret::{KeyId, Keyring};
+    use crate::record::{
+        AdminV1, ClusterSecretV1, ResolverKind, ResolverV1, SettingV1, TokenInfo, TokenType,
+    };
+    use crate::secret::Keyring;
     use crate::time::UnixMillis;
 
     fn sealed(purpose: Purpose, identity: &str) -> Sealed {

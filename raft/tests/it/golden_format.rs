@@ -118,6 +118,24 @@ fn level_7_is_frozen() {
     );
 }
 
+/// A secret that `Record::reseal` misses would become unreadable once its cluster key is retired.
+#[test]
+fn key_rotation_reaches_every_secret_of_every_record() {
+    let keys: Vec<Key> =
+        read_golden_file("key").values().map(|bytes| codec::decode_plain(bytes).unwrap()).collect();
+    for (name, bytes) in read_golden_file("record") {
+        let record: Record = codec::decode_plain(&bytes).unwrap();
+        let replace_all = |key| {
+            record
+                .reseal(key, &mut |_, _, old| Ok::<_, ()>(Some(Sealed { key: KeyId(99), ..old.clone() })))
+                .unwrap()
+        };
+        let resealed = keys.iter().find_map(replace_all);
+        let text = format!("{:?}", resealed.as_ref().unwrap_or(&record));
+        assert_eq!(text.matches("Sealed(key ").count(), text.matches("Sealed(key 99)").count(), "{name}");
+    }
+}
+
 fn sealed() -> Sealed {
     let nonce = std::array::from_fn(|at| u8::try_from(at).unwrap());
     Sealed { key: KeyId(1), nonce, ciphertext: Box::new([0xc0, 0xff, 0xee]) }
