@@ -150,7 +150,7 @@ impl Configuration {
     #[must_use]
     pub fn load(state: &dyn StateRead) -> Self {
         let (revision, members) = state.index(&IndexKey::Configuration);
-        let records = members.into_iter().filter_map(|key| state.record(&key).map(|slot| (key, slot.record)));
+        let records = members.into_iter().filter_map(|key| state.stored(&key).map(|record| (key, record)));
         Self::compile(state, revision, records, None)
     }
 

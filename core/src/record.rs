@@ -7,10 +7,10 @@
 //! # Adding a record
 //!
 //! 1. Define the struct in `record/`, with a version in its name.
-//! 2. Append a row to the table in `record/key.rs`, and a variant to [`Record`]. Add it to [`Record::indexes`] and
-//!    [`Record::expires_at`] if it is indexed or expires.
+//! 2. Append a variant to [`Record`], and a row to the table in [`key`], which gives it a typed key and says what a restore
+//!    does with it. Add it to [`Record::indexes`] and [`Record::expires_at`] if it is indexed or expires.
 //! 3. Limit its free text in `decide/size_limits.rs`. List its encrypted fields in `decide/sealed_fields.rs`, and a PIN
-//!    hash in [`Record::pin_hash`], so that a key rotation reaches them.
+//!    hash in [`Record::pin_hash`], so that a key rotation reaches them. The golden tests fail if a field is left out.
 //! 4. Declare it as new in `record/level.rs`. [`crate::upgrade`] has an example, with a conversion of existing data.
 //! 5. Add its golden bytes with `raft/tests/golden/encode.py`. If the test of existing bytes ever fails, the log format
 //!    has changed: add a new variant instead.
@@ -28,7 +28,7 @@ mod config_history;
 mod configuration;
 mod group;
 mod invitation_job;
-mod key;
+pub mod key;
 pub mod key_order;
 mod leavers;
 mod level;
@@ -80,8 +80,8 @@ pub use invitation_job::{
     InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
     RecipientsV1,
 };
-pub use key::Key;
 pub(crate) use key::OnRestore;
+pub use key::{Key, TypedKey};
 pub use leavers::{DirectoryProblem, LeaverMarkV1, LeaverReason, LeaversRunV1, LeaversV1, PlanId};
 pub use level::{FORMAT_LEVEL, PREVIOUS_LEVEL};
 pub use login_guard::{
@@ -267,11 +267,6 @@ impl Record {
             return Some((UserSession::Oidc(session), None));
         }
         if let Self::Session(session) = self { Some((UserSession::SelfService(session), None)) } else { None }
-    }
-
-    #[must_use]
-    pub fn into_token(self) -> Option<Arc<TokenV1>> {
-        if let Self::Token(token) = self { Some(token) } else { None }
     }
 
     /// Returns the indexes the record belongs to while it is stored under `key`.

@@ -3,7 +3,7 @@
 pub mod txn;
 
 use self::txn::Revision;
-use crate::record::{FORMAT_LEVEL, IndexKey, Key, Record, TokenHead, TokenV1, UsageV1};
+use crate::record::{FORMAT_LEVEL, IndexKey, Key, Record, TokenHead, TokenV1, TypedKey, UsageV1, key};
 use crate::time::UnixMillis;
 use crate::user::Serial;
 use std::ops::ControlFlow;
@@ -52,21 +52,43 @@ pub trait StateRead {
         self.record(key).map_or(Revision(0), |slot| slot.revision)
     }
 
-    /// Returns a record without its metadata.
-    fn stored(&self, key: &Key) -> Option<Record> {
-        self.record(key).map(|slot| slot.record)
-    }
-
     fn stored_token(&self, serial: &Serial) -> Option<Arc<TokenV1>> {
-        self.stored(&Key::Token(serial.clone()))?.into_token()
+        key::Token::value(self.record(&Key::Token(serial.clone()))?.record)
     }
 
     /// Returns a token's usage, or the default if it has never been used.
     fn usage(&self, serial: &Serial) -> Arc<UsageV1> {
-        match self.stored(&Key::Usage(serial.clone())) {
-            Some(Record::Usage(usage)) => usage,
-            _ => Arc::default(),
-        }
+        let slot = self.record(&Key::Usage(serial.clone()));
+        slot.and_then(|slot| key::Usage::value(slot.record)).unwrap_or_default()
+    }
+}
+
+impl dyn StateRead + '_ {
+    /// Returns a record without its metadata.
+    pub fn stored<K: TypedKey>(&self, key: &K) -> Option<K::Value> {
+        K::value(self.record(&key.clone().into())?.record)
+    }
+
+    /// Returns the records of one kind in key order, starting at `from`. A plain [`Key`] continues with the later kinds.
+    pub fn records<K: TypedKey>(&self, from: K) -> impl Iterator<Item = (K, K::Value)> {
+        // The batches grow, so that a caller that stops early has not decoded much more than it used.
+        const BATCH_LEN_MAX: usize = 256;
+        let (mut next, mut batch_len) = (Some(from.into()), 1);
+        let batches = std::iter::from_fn(move || {
+            let mut batch = Vec::new();
+            self.scan(&next.take()?, &mut |key, slot| {
+                let Some(key) = K::from_key(key) else { return ControlFlow::Break(()) };
+                if batch.len() == batch_len {
+                    next = Some(key.into());
+                    return ControlFlow::Break(());
+                }
+                batch.extend(K::value(slot.record.clone()).map(|value| (key, value)));
+                ControlFlow::Continue(())
+            });
+            batch_len = BATCH_LEN_MAX.min(2 * batch_len);
+            Some(batch)
+        });
+        batches.flatten()
     }
 }
 
@@ -92,8 +114,5 @@ pub fn is_level_current(state: &dyn StateRead) -> bool {
 /// Returns the level that all members support.
 #[must_use]
 pub fn level_of(state: &dyn StateRead) -> u32 {
-    match state.stored(&Key::FormatLevel) {
-        Some(Record::FormatLevel(level)) => level,
-        _ => 1,
-    }
+    state.stored(&key::FormatLevel).unwrap_or(1)
 }

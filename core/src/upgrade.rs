@@ -63,7 +63,7 @@ use self::batch::{Convert, Find};
 pub(crate) use self::defaults::is_misread;
 use crate::configuration::earlier_callers;
 use crate::context::Context;
-use crate::record::{FORMAT_LEVEL, Key, Record};
+use crate::record::{FORMAT_LEVEL, Key, key};
 use crate::secret::SIGNING_KEY_NAME;
 use crate::state::{StateRead, is_level_current};
 
@@ -150,7 +150,7 @@ pub fn has_been_converted(state: &dyn StateRead) -> bool {
 /// Marks all conversions as done, for a new cluster. One that a test starts at the previous level can store no
 /// application for its callers yet, so it keeps their conversion.
 pub(crate) fn skip_all(cx: &mut Context<'_>) {
-    let is_current = cx.view.get(&Key::FormatLevel) == Some(Record::FormatLevel(FORMAT_LEVEL));
+    let is_current = cx.view.get(&key::FormatLevel) == Some(FORMAT_LEVEL);
     let names = BEFORE_SERVING.iter().chain(&AFTER_RISE).map(|conversion| conversion.name);
     progress::complete(cx, names.filter(|name| is_current || *name != earlier_callers::CONVERSION));
 }

@@ -12,7 +12,7 @@ use self::small_map::SmallMap;
 use crate::configuration::Configuration;
 use crate::policy::PolicySet;
 use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{IndexKey, Key, Record, TokenTrustV1, TokenType, TokenV1, UsageV1};
+use crate::record::{IndexKey, Key, Record, TokenTrustV1, TokenType, TokenV1, TypedKey, UsageV1, key};
 use crate::state::txn::{Dependency, Expectation, LARGE_TXN_BYTES_MAX, Revision, TXN_BYTES_MAX};
 use crate::state::{Slot, StateRead, serials};
 use crate::user::{Owner, Serial};
@@ -87,28 +87,34 @@ impl<'a> View<'a> {
     }
 
     /// Returns a record, taking pending writes into account.
-    pub fn get(&mut self, key: &Key) -> Option<Record> {
-        if let Some(written) = self.writes.get(key) {
-            return written.clone();
+    pub fn get<K: TypedKey>(&mut self, key: &K) -> Option<K::Value> {
+        match self.writes.get(&key.clone().into()) {
+            Some(written) => K::value(written.clone()?),
+            None => self.committed(key),
         }
-        self.read(key).map(|slot| slot.record)
     }
 
     /// Like [`Self::get`], without recording a precondition.
-    pub(crate) fn peek(&self, key: &Key) -> Option<Record> {
-        match self.writes.get(key) {
-            Some(written) => written.clone(),
-            None => self.state.record(key).map(|slot| slot.record),
+    pub(crate) fn peek<K: TypedKey>(&self, key: &K) -> Option<K::Value> {
+        match self.writes.get(&key.clone().into()) {
+            Some(written) => K::value(written.clone()?),
+            None => self.state.stored(key),
         }
     }
 
+    /// Like [`Self::get`], ignoring pending writes.
+    pub(crate) fn committed<K: TypedKey>(&mut self, key: &K) -> Option<K::Value> {
+        K::value(self.read(key)?.record)
+    }
+
     /// Returns the committed record with its metadata, ignoring pending writes.
-    pub fn read(&mut self, key: &Key) -> Option<Slot> {
+    pub fn read(&mut self, key: &impl TypedKey) -> Option<Slot> {
+        let key: Key = key.clone().into();
         let dependency = Dependency::Record(key.clone());
         if let Some((_, slot)) = self.reads.get(&dependency) {
             return slot.clone();
         }
-        let slot = self.state.record(key);
+        let slot = self.state.record(&key);
         let revision = slot.as_ref().map_or(Revision(0), |slot| slot.revision);
         self.reads.insert(dependency, (revision, slot.clone()));
         slot
@@ -121,6 +127,15 @@ impl<'a> View<'a> {
         members
     }
 
+    /// Returns the records of an index's committed members, with their pending writes.
+    pub(crate) fn members<K: TypedKey>(&mut self, index: &IndexKey) -> Vec<(K, K::Value)> {
+        let keys = self.index(index);
+        keys.iter()
+            .filter_map(K::from_key)
+            .filter_map(|key| self.get(&key).map(|value| (key, value)))
+            .collect()
+    }
+
     /// Adds an index to the preconditions without loading its members, since there may be a million of them.
     pub(crate) fn depend_on(&mut self, index: IndexKey) {
         let revision = self.state.index_revision(&index);
@@ -128,12 +143,12 @@ impl<'a> View<'a> {
     }
 
     pub fn token(&mut self, serial: &Serial) -> Option<Arc<TokenV1>> {
-        self.get(&Key::Token(serial.clone()))?.into_token()
+        self.get(&key::Token(serial.clone()))
     }
 
     /// Like [`Self::token`], ignoring pending writes.
     pub(crate) fn committed_token(&mut self, serial: &Serial) -> Option<Arc<TokenV1>> {
-        self.read(&Key::Token(serial.clone()))?.record.into_token()
+        self.committed(&key::Token(serial.clone()))
     }
 
     /// Returns the tokens that an account had before this request, with their pending writes.
@@ -152,27 +167,24 @@ impl<'a> View<'a> {
 
     /// Returns a token's usage, or the default if it has never been used.
     pub fn usage(&mut self, serial: &Serial) -> Arc<UsageV1> {
-        match self.get(&Key::Usage(serial.clone())) {
-            Some(Record::Usage(usage)) => usage,
-            _ => Arc::default(),
-        }
+        self.get(&key::Usage(serial.clone())).unwrap_or_default()
     }
 
     /// Stores a record, replacing any pending write to the same key.
-    pub fn put(&mut self, key: Key, record: Record) {
-        self.writes.insert(key, Some(record));
+    pub fn put<K: TypedKey>(&mut self, key: K, value: impl Into<K::Value>) {
+        self.writes.insert(key.into(), Some(K::record(value.into())));
     }
 
     pub fn put_token(&mut self, serial: &Serial, token: TokenV1) {
-        self.put(Key::Token(serial.clone()), Record::Token(Arc::new(token)));
+        self.put(key::Token(serial.clone()), token);
     }
 
     pub fn put_usage(&mut self, serial: &Serial, usage: UsageV1) {
-        self.put(Key::Usage(serial.clone()), Record::Usage(Arc::new(usage)));
+        self.put(key::Usage(serial.clone()), usage);
     }
 
-    pub fn delete(&mut self, key: Key) {
-        self.writes.insert(key, None);
+    pub fn delete(&mut self, key: impl TypedKey) {
+        self.writes.insert(key.into(), None);
     }
 
     /// Deletes a record, but writes nothing if there is none.
@@ -196,15 +208,14 @@ impl<'a> View<'a> {
     /// Returns a token's ownership record before this request. Needs no precondition, because it changes only together
     /// with the token, or to admit a login that was rejected.
     pub(crate) fn stored_trust(&self, serial: &Serial) -> Option<Arc<TokenTrustV1>> {
-        let slot = self.state.record(&Key::TokenTrust(serial.clone()))?;
-        if let Record::TokenTrust(trust) = slot.record { Some(trust) } else { None }
+        self.state.stored(&key::TokenTrust(serial.clone()))
     }
 
     pub(crate) fn token_changes(&self) -> Vec<TokenChange> {
         // Token keys sort first, so stop at the first key of another kind.
         let changes = self.writes.iter().map_while(|(key, record)| {
             let Key::Token(serial) = key else { return None };
-            let after = record.clone().and_then(Record::into_token);
+            let after = record.clone().and_then(key::Token::value);
             Some(TokenChange { serial: serial.clone(), before: self.state.stored_token(serial), after })
         });
         changes.collect()
@@ -236,8 +247,8 @@ impl<'a> View<'a> {
         measured.map_or(0, |()| (self.bytes_max() - RESERVE).saturating_sub(size.bytes_written))
     }
 
-    pub(crate) fn is_written(&self, key: &Key) -> bool {
-        self.writes.get(key).is_some()
+    pub(crate) fn is_written(&self, key: &impl TypedKey) -> bool {
+        self.writes.get(&key.clone().into()).is_some()
     }
 
     /// Returns the pending writes, excluding deletions.

@@ -13,7 +13,7 @@ pub(crate) use self::issue::{TokenToChallenge, create};
 use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decide::directory::user::KnownUser;
-use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType, TokenV1, transaction_root};
+use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType, TokenV1, key, transaction_root};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
 use crate::token::Attribute;
@@ -213,7 +213,7 @@ fn update_challenge(
 ) {
     let mut record = ChallengeV1::clone(&challenge.record);
     change(&mut record);
-    cx.view.put(Key::Challenge(challenge.id.clone()), Record::Challenge(Arc::new(record)));
+    cx.view.put(key::Challenge(challenge.id.clone()), record);
 }
 
 /// The triggered challenges, as returned to the client.

@@ -2,7 +2,6 @@
 //!
 //! Sent emails are counted in one record per provider and minute, which keeps writes small and expires by itself.
 
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use serde_json::Value;
@@ -12,7 +11,7 @@ use crate::context::{Context, Request};
 use crate::decide::sealed_fields::provider_encryption_context;
 use crate::decision::Stop;
 use crate::message::{ProviderRef, Urgency};
-use crate::record::{Channel, Key, QuotaV1, Record};
+use crate::record::{Channel, key};
 use crate::secret::{Keyring, Purpose};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -79,19 +78,13 @@ impl Budget {
 
 /// Returns when each counted email was sent, oldest first.
 fn send_times(state: &dyn StateRead, provider: &ProviderName) -> Vec<UnixMillis> {
-    let (last, mut times) = (key(provider, UnixMillis(u64::MAX)), Vec::new());
-    state.scan(&key(provider, UnixMillis(0)), &mut |key, slot| {
-        let (Record::Quota(minute), true) = (&slot.record, *key <= last) else {
-            return ControlFlow::Break(());
-        };
-        times.extend_from_slice(&minute.messages);
-        ControlFlow::Continue(())
-    });
-    times
+    let last = key(provider, UnixMillis(u64::MAX));
+    let minutes = state.records(key(provider, UnixMillis(0))).take_while(|(key, _)| *key <= last);
+    minutes.flat_map(|(_, minute)| Arc::unwrap_or_clone(minute).messages).collect()
 }
 
-fn key(provider: &ProviderName, at: UnixMillis) -> Key {
-    Key::Quota(format!("provider {provider} {:016x}", at.seconds() / 60).into())
+fn key(provider: &ProviderName, at: UnixMillis) -> key::Quota {
+    key::Quota(format!("provider {provider} {:016x}", at.seconds() / 60).into())
 }
 
 /// Counts an email that the provider has accepted against its daily budget.
@@ -105,13 +98,10 @@ impl Request for CountEmail {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let (key, now) = (key(&self.0, cx.facts.now), cx.facts.now);
-        let mut minute = match cx.view.get(&key) {
-            Some(Record::Quota(minute)) => Arc::unwrap_or_clone(minute),
-            _ => QuotaV1::default(),
-        };
+        let mut minute = Arc::unwrap_or_clone(cx.view.get(&key).unwrap_or_default());
         minute.messages.push(now);
         minute.expires_at = now.plus_seconds(DAY_SECONDS);
-        cx.view.put(key, Record::Quota(Arc::new(minute)));
+        cx.view.put(key, minute);
         Ok(())
     }
 }

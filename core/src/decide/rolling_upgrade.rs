@@ -4,7 +4,7 @@ use tessera_texts::text;
 
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
-use crate::record::{FORMAT_LEVEL, Key, Record};
+use crate::record::{FORMAT_LEVEL, Key, key};
 use crate::state::txn::{Dependency, Expectation};
 use crate::state::{StateRead, is_level_current};
 use crate::upgrade::connections::with_exception;
@@ -16,8 +16,7 @@ pub(super) fn check_writes(cx: &mut Context<'_>, is_conversion: bool) -> Result<
     let state = view.untracked_state();
     let becomes_misread = |key: &Key| is_misread(key, view.peek(key)) && !is_misread(key, state.stored(key));
     // A new cluster gets its level and its first records together.
-    let is_current =
-        is_level_current(state) || view.peek(&Key::FormatLevel) == Some(Record::FormatLevel(FORMAT_LEVEL));
+    let is_current = is_level_current(state) || view.peek(&key::FormatLevel) == Some(FORMAT_LEVEL);
     if is_current {
         return Ok(());
     }

@@ -137,6 +137,10 @@ impl StateRead for TestState {
 
 #[allow(dead_code, reason = "each test binary uses only part of this file")]
 impl TestState {
+    pub(crate) fn stored(&self, key: &Key) -> Option<Record> {
+        self.record(key).map(|slot| slot.record)
+    }
+
     /// Creates an empty state with the clock set to 2026-11-21T20:30:00Z.
     pub(crate) fn new() -> Self {
         let mut state = Self {

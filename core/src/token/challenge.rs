@@ -1,12 +1,11 @@
 //! Challenge storage and lifetimes.
 
 use crate::context::Context;
-use crate::record::{ChallengeV1, Key, Record, TokenV1, token_info};
+use crate::record::{ChallengeV1, TokenV1, key, token_info};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
 use crate::token::NewChallenge;
 use crate::user::{Serial, TransactionId};
-use std::sync::Arc;
 
 /// The challenge lifetime, in seconds, to use if the configured value is invalid.
 pub(crate) const DEFAULT_VALIDITY_SECS: u64 = 120;
@@ -50,5 +49,5 @@ pub(crate) fn store(
         received: false,
         valid: false,
     };
-    cx.view.put(Key::Challenge(id.clone()), Record::Challenge(Arc::new(record)));
+    cx.view.put(key::Challenge(id.clone()), record);
 }

@@ -4,7 +4,6 @@
 //! A directory's user list shows who is an administrator. Where it cannot, the token is marked as deferred, and the node
 //! converts it while it serves, as soon as the directory answers.
 
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::batch::Batch;
@@ -21,7 +20,7 @@ use crate::decide::tokens::ownership::{store, stored};
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::policy::Scope;
-use crate::record::{Key, Record, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
+use crate::record::{Key, Record, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel, key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::resolver::roster::Freshness;
 use crate::settings::parse_bool;
@@ -44,13 +43,8 @@ pub fn find_deferred(state: &dyn StateRead) -> Vec<Key> {
 }
 
 fn find_where(state: &dyn StateRead, is_due: fn(&TokenTrustV1) -> bool) -> Vec<Key> {
-    let mut found = Vec::new();
-    state.scan(&Key::TokenTrust("".into()), &mut |key, slot| {
-        let Record::TokenTrust(record) = &slot.record else { return ControlFlow::Break(()) };
-        found.extend(is_due(record).then(|| key.clone()));
-        ControlFlow::Continue(())
-    });
-    found
+    let all = state.records(key::TokenTrust("".into()));
+    all.filter_map(|(key, record)| is_due(&record).then(|| key.into())).collect()
 }
 
 fn is_deferred(record: &TokenTrustV1) -> bool {
@@ -185,7 +179,7 @@ fn sign_in_tokens(cx: &mut Context<'_>, account: &Owner, login: &str) -> Vec<(Se
 
 fn admit(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     // The token has counted although its owner enrolled it, and must go on counting.
-    if let Some(Record::TokenTrust(record)) = cx.view.get(&Key::TokenTrust(serial.clone()))
+    if let Some(record) = cx.view.get(&key::TokenTrust(serial.clone()))
         && record.issuer.is_owner()
     {
         store(cx, serial, TokenTrustV1 { issuer: TokenIssuer::Unknown, ..Arc::unwrap_or_clone(record) });

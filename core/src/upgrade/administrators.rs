@@ -4,8 +4,6 @@
 //! * If there are several administrators, each gets the scopes that had no policy as a role.
 //! * Administrators who did not have to know their token's PIN get an `otppin` policy for their realm.
 
-use std::sync::Arc;
-
 use super::batch::Batch;
 use super::switches::has_text;
 use crate::context::Context;
@@ -20,7 +18,7 @@ use crate::policy::catalogue::authentication::{MFA_LOGIN, OTPPIN};
 use crate::policy::condition::Specificity;
 use crate::policy::value::OtpPinMode;
 use crate::policy::{Policy, PolicySet, Subject};
-use crate::record::{IndexKey, Key, PolicyV1, Record};
+use crate::record::{IndexKey, Key, PolicyV1, key};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::settings::parse_switch;
 use crate::state::{StateRead, is_level_current};
@@ -112,7 +110,7 @@ fn set_pin_mode(cx: &mut Context<'_>, policies: &PolicySet, mode: OtpPinMode, so
         ..source.clone()
     };
     let name = resulting_policies(cx).unused_name("admin_otppin");
-    cx.view.put(Key::Policy(name), Record::Policy(Arc::new(policy)));
+    cx.view.put(key::Policy(name), policy);
     mark_modified(cx);
 }
 
@@ -127,7 +125,7 @@ mod tests {
     use crate::decide::test_state::TestState;
     use crate::decision::facts::Administrator;
     use crate::policy::role::{Holder, Role};
-    use crate::record::PREVIOUS_LEVEL;
+    use crate::record::{PREVIOUS_LEVEL, Record};
     use crate::token::init::{Init, SeedSource};
 
     /// `root` has no token, and `eve` has one with a PIN.

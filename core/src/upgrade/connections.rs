@@ -16,7 +16,7 @@ use crate::local_host::is_local;
 use crate::message::provider_class::ProviderClass;
 use crate::policy::forward_server::allow_unsigned;
 use crate::record::{
-    FORMAT_LEVEL, IndexKey, Key, Parameter, Record, ResolverKind, TokenType, TokenV1, token_info,
+    FORMAT_LEVEL, IndexKey, Key, Parameter, Record, ResolverKind, TokenType, TokenV1, key, token_info,
 };
 use crate::resolver::resolver_name::plain_text;
 use crate::secret::{Purpose, SecretText};
@@ -64,7 +64,7 @@ pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
 
 /// Converts what nodes of 0.4.0 have written since the first run.
 pub fn convert_again(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
-    let has_risen = cx.view.get(&Key::FormatLevel) == Some(Record::FormatLevel(FORMAT_LEVEL));
+    let has_risen = cx.view.get(&key::FormatLevel) == Some(FORMAT_LEVEL);
     if has_risen { Ok(()) } else { convert(cx, batch) }
 }
 

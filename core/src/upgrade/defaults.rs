@@ -37,7 +37,7 @@ pub(crate) fn is_misread(key: &Key, stored: Option<Record>) -> bool {
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     let pending = SETTINGS.into_iter().filter_map(|(name, value)| {
         let key = Key::Setting(name.into());
-        is_pending(name, value, state.record(&key).map(|slot| slot.record)).then_some(key)
+        is_pending(name, value, state.stored(&key)).then_some(key)
     });
     pending.collect()
 }

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::record::{Key, Record, UpgradesV1};
+use crate::record::{Key, UpgradesV1, key};
 use crate::state::{StateRead, level_of};
 
 pub(super) fn completed(state: &dyn StateRead) -> Option<Arc<UpgradesV1>> {
-    if let Record::Upgrades(list) = state.record(&Key::Upgrades)?.record { Some(list) } else { None }
+    state.stored(&key::Upgrades)
 }
 
 pub(super) fn is_complete(state: &dyn StateRead, name: &str) -> bool {
@@ -19,7 +19,7 @@ pub(super) fn complete(cx: &mut Context<'_>, names: impl IntoIterator<Item = &'s
     cx.view.read(&Key::Upgrades);
     let mut list = Arc::unwrap_or_clone(completed(cx.view.untracked_state()).unwrap_or_default());
     list.done.extend(names.into_iter().map(Into::into));
-    cx.view.put(Key::Upgrades, Record::Upgrades(Arc::new(list)));
+    cx.view.put(key::Upgrades, list);
 }
 
 /// Marks the conversion of this name as done.
@@ -50,7 +50,7 @@ impl Request for RaiseLevel {
         let active = level_of(cx.view.untracked_state());
         cx.skip_commit();
         if self.0 > active {
-            cx.view.put(Key::FormatLevel, Record::FormatLevel(self.0));
+            cx.view.put(key::FormatLevel, self.0);
             cx.audit.success = true;
             cx.note(&format!("format level {active} raised to {}", self.0));
         }

@@ -16,7 +16,7 @@ const LOCK_ENDS: &str = "DefaultLockEnds";
 
 /// Returns true if 0.4.0 read this switch as off. Once it is deleted, that is no longer known, and the result is false.
 pub(super) fn was_off(state: &dyn StateRead, name: &str) -> bool {
-    let stored = state.record(&Key::Setting(name.into())).map(|slot| slot.record);
+    let stored = state.stored(&Key::Setting(name.into()));
     !progress::is_complete(state, NAME)
         && (stored.is_none() || has_text(stored, |text| text.is_empty() || is_off(text)))
 }

@@ -11,7 +11,7 @@ use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::policy::step_up::{Addition, password_policy, verify_policy};
-use crate::record::{Key, Record};
+use crate::record::{Key, key};
 use crate::state::StateRead;
 
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
@@ -38,7 +38,7 @@ fn add(cx: &mut Context<'_>, batch: &Batch, addition: Addition) -> Result<(), St
     let all: Vec<_> = configuration.policies.iter().map(Arc::as_ref).collect();
     for policy in all.iter().filter(|policy| batch.keys.contains(&Key::Policy(policy.name.clone()))) {
         if let Some((name, record)) = addition(policy, &all) {
-            cx.view.put(Key::Policy(name.as_str().into()), Record::Policy(Arc::new(record)));
+            cx.view.put(key::Policy(name.as_str().into()), record);
         }
     }
     Ok(())

@@ -17,7 +17,7 @@ use super::local_accounts::{audit_name, validate_name};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{ApiKeyV1, IndexKey, Key, Record};
+use crate::record::{ApiKeyV1, IndexKey, Key, key};
 use crate::secret::{SecretText, constant_time_eq};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -114,7 +114,7 @@ impl Request for CreateApiKey {
             created_by: cx.facts.caller.administrator.as_ref().map(audit_name).unwrap_or_default().into(),
             expires_at,
         };
-        cx.view.put(Key::ApiKey(login), Record::ApiKey(Arc::new(record)));
+        cx.view.put(key::ApiKey(login), record);
         cx.audit.success = true;
         cx.note(&format!("API key with scopes {}", scopes.join(", ")));
         roles::store::assign_to_new_key(cx, name, &scopes)?;
@@ -138,9 +138,9 @@ impl DeclareApiKey {
 
     #[must_use]
     pub fn is_stored(&self, state: &dyn StateRead) -> bool {
-        let stored = state.stored(&Key::ApiKey(self.name.as_str().into()));
-        matches!(stored, Some(Record::ApiKey(key)) if key.secret_hash == self.secret_hash
-            && key.scopes.iter().map(|scope| &**scope).eq(&self.scopes))
+        state.stored(&key::ApiKey(self.name.as_str().into())).is_some_and(|key| {
+            key.secret_hash == self.secret_hash && key.scopes.iter().map(|scope| &**scope).eq(&self.scopes)
+        })
     }
 }
 
@@ -159,7 +159,7 @@ impl Request for DeclareApiKey {
             created_by: "admin.api_key".into(),
             expires_at: None,
         };
-        cx.view.put(Key::ApiKey(name.as_str().into()), Record::ApiKey(Arc::new(record)));
+        cx.view.put(key::ApiKey(name.as_str().into()), record);
         cx.audit.success = true;
         cx.note(&format!("API key with scopes {}, from the node's configuration", scopes.join(", ")));
         // No operator is at hand to write a policy for the key.
@@ -206,14 +206,9 @@ impl Request for ListApiKeys {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let mut keys = Vec::new();
-        for key in cx.view.index(&IndexKey::ApiKeys) {
-            if let (Some(Record::ApiKey(record)), Key::ApiKey(name)) = (cx.view.get(&key), key) {
-                keys.push((name, record));
-            }
-        }
         cx.audit.success = true;
-        Ok(keys)
+        let keys = cx.view.members(&IndexKey::ApiKeys).into_iter();
+        Ok(keys.map(|(key::ApiKey(name), record)| (name, record)).collect())
     }
 }
 
@@ -248,9 +243,7 @@ impl VerifiedApiKey {
     #[must_use]
     pub fn verify(state: &dyn StateRead, presented: &str, now: UnixMillis) -> Option<Self> {
         let (name, secret) = split(presented)?;
-        let Record::ApiKey(record) = state.stored(&Key::ApiKey(AdminLogin::from(name)))? else {
-            return None;
-        };
+        let record = state.stored(&key::ApiKey(AdminLogin::from(name)))?;
         let valid = constant_time_eq(&hash(secret), &record.secret_hash)
             && record.expires_at.is_none_or(|end| now < end);
         valid.then(|| Self { administrator: administrator_of_key(name), record })

@@ -14,12 +14,11 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::Subject;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
-use crate::record::{AdminV1, IndexKey, Key, Record};
+use crate::record::{AdminV1, IndexKey, Key, key};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::secret::{Purpose, SecretText};
 use crate::state::serials;
 use crate::user::AdminLogin;
-use std::sync::Arc;
 
 /// Minimum length of an administrator password in characters (NIST SP 800-63B section 5.1.1).
 const PASSWORD_LENGTH_MIN: usize = 8;
@@ -202,7 +201,7 @@ pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText
     let hash_result = cx.ask(Question::HashPassword { password: password.clone() })?.hash()?;
     let hash = hash_result.needed_to("set the password")?;
     let password = cx.seal(Purpose::Administrator, login, hash.expose().as_bytes())?;
-    cx.view.put(Key::Admin(AdminLogin::from(login)), Record::Admin(Arc::new(AdminV1 { password })));
+    cx.view.put(key::Admin(AdminLogin::from(login)), AdminV1 { password });
     Ok(())
 }
 

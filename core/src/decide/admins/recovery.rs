@@ -3,8 +3,6 @@
 //! The policies and blocks that may have caused the lockout stay as they are. A grace period exempts the one account
 //! from them until it has a token, so that its holder can repair them.
 
-use std::sync::Arc;
-
 use tessera_texts::text;
 
 use super::local_accounts::{put_admin, release_credentials, validate_admin_login, validate_password};
@@ -16,7 +14,7 @@ use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::record::{Key, PolicyV1, RealmV1, Record, ResolverKind};
+use crate::record::{Key, PolicyV1, RealmV1, ResolverKind, key};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -54,7 +52,7 @@ impl Request for RecoverAdmin {
         admit_local_accounts(cx);
         make_owner(cx, login)?;
         let grace_ends_at = cx.facts.now.plus_seconds(GRACE_SECONDS);
-        cx.view.put(Key::AdminRecovery(login.into()), Record::AdminRecovery(grace_ends_at));
+        cx.view.put(key::AdminRecovery(login.into()), grace_ends_at);
         cx.audit.success = true;
         let disabled_tokens = cx.view.token_changes().into_iter().map(|change| change.serial).collect();
         Ok(RecoveredAdmin { is_new, disabled_tokens, grace_ends_at })
@@ -65,7 +63,7 @@ fn admit_local_accounts(cx: &mut Context<'_>) {
     let mut resolvers = cx.view.configuration().admin_resolvers().to_vec();
     if !resolvers.iter().any(is_local_admin_resolver) {
         resolvers.insert(0, spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER));
-        cx.view.put(Key::Realm(ADMIN_REALM.into()), Record::Realm(Arc::new(RealmV1 { resolvers })));
+        cx.view.put(key::Realm(ADMIN_REALM.into()), RealmV1 { resolvers });
         cx.note(&format!("local administrators added to realm {ADMIN_REALM}"));
         mark_modified(cx);
     }
@@ -82,7 +80,7 @@ fn make_owner(cx: &mut Context<'_>, login: &str) -> Result<(), Stop> {
     {
         if policy.scope.is_some_and(Scope::applies_to_administrators) {
             let record = PolicyV1 { active: "False".into(), ..PolicyV1::clone(&policy.record) };
-            cx.view.put(Key::Policy(policy.name.clone()), Record::Policy(Arc::new(record)));
+            cx.view.put(key::Policy(policy.name.clone()), record);
             cx.note(&format!("invalid policy {} deactivated", policy.name));
         }
     }

@@ -20,7 +20,7 @@ use crate::decide::rights::require_all_rights;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::{Assignment, Holder};
-use crate::record::{BoundAccount, Key, Record};
+use crate::record::{BoundAccount, key};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
@@ -102,7 +102,7 @@ fn add_to_admin_realm(cx: &mut Context<'_>, resolver: &str) -> Result<(), Stop> 
         }
     }
     Arc::make_mut(&mut realm).resolvers.push(spec);
-    cx.view.put(Key::Realm(name), Record::Realm(realm));
+    cx.view.put(key::Realm(name), realm);
     cx.note(&format!("resolver {resolver} added to the admin realm"));
     Ok(())
 }

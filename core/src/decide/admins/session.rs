@@ -22,7 +22,7 @@ use crate::decide::rights::grants::{lacks_role, local_account};
 use crate::decide::stored::session_check::ask_password_version;
 use crate::decision::facts::{AdminSession, Administrator, Question};
 use crate::decision::{LoginSubject, Stop};
-use crate::record::{EntryPoint, Key, Record};
+use crate::record::{EntryPoint, Key, key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::secret::{Keyring, Purpose, SIGNING_KEY_NAME, SealError, SecretText, hmac_sha256};
 use crate::state::StateRead;
@@ -251,8 +251,7 @@ impl AdminLogin {
     }
 
     pub(crate) fn local_password_matches(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let key = Key::Admin(Login::from(self.login.as_str()));
-        let Some(Record::Admin(admin)) = cx.view.get(&key) else {
+        let Some(admin) = cx.view.get(&key::Admin(Login::from(self.login.as_str()))) else {
             self.matches_hash(cx, DUMMY_HASH.into())?;
             return Ok(false);
         };
@@ -297,7 +296,7 @@ pub fn session_fingerprint(
     key: &[u8],
     administrator: &Administrator,
 ) -> Option<String> {
-    let Record::Realm(realm) = state.stored(&Key::Realm(ADMIN_REALM.into()))? else { return None };
+    let realm = state.stored(&key::Realm(ADMIN_REALM.into()))?;
     if !realm.resolvers.contains(&administrator.resolver) {
         return None;
     }
@@ -305,7 +304,7 @@ pub fn session_fingerprint(
         return Some(String::new());
     }
     let login = administrator.login.as_str();
-    let Record::Admin(admin) = state.stored(&Key::Admin(Login::from(login)))? else { return None };
+    let admin = state.stored(&key::Admin(Login::from(login)))?;
     let hash = keyring.open(Purpose::Administrator, login, &admin.password).ok()?;
     let fingerprint = hmac_sha256(key, &[b"standing", &hash]);
     Some(HEXLOWER.encode(fingerprint.first_chunk::<8>()?))
@@ -370,7 +369,7 @@ pub fn cluster_secret(
     keyring: &Keyring,
     name: &str,
 ) -> Result<Option<Zeroizing<Vec<u8>>>, SealError> {
-    let Some(Record::ClusterSecret(secret)) = state.stored(&Key::ClusterSecret(name.into())) else {
+    let Some(secret) = state.stored(&key::ClusterSecret(name.into())) else {
         return Ok(None);
     };
     keyring.open(Purpose::Cluster, name, &secret.secret).map(Some)

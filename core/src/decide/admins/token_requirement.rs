@@ -19,7 +19,7 @@ use crate::policy::condition::Specificity;
 use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::role::Holder;
 use crate::policy::{Directory, Identity, PolicySet, Subject};
-use crate::record::{GroupV1, IndexKey, Key, PolicyV1, Record, TokenV1};
+use crate::record::{GroupV1, IndexKey, Key, PolicyV1, Record, TokenV1, key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::state::stored_tokens;
 use crate::time::UnixMillis;
@@ -92,8 +92,7 @@ pub(crate) fn exempt(cx: &mut Context<'_>, login: &str) {
         client: "*".into(),
         time: "".into(),
     };
-    let key = Key::Policy(policies.unused_name(&format!("password_only_{name}")));
-    cx.view.put(key, Record::Policy(Arc::new(policy)));
+    cx.view.put(key::Policy(policies.unused_name(&format!("password_only_{name}"))), policy);
     mark_modified(cx);
 }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use crate::context::Context;
 use crate::decision::facts::AdminSession;
-use crate::record::{Key, Record, RevocationV1, SignedOutV1};
+use crate::record::{Key, RevocationV1, SignedOutV1, key};
 use crate::state::{StateRead, is_level_current};
 use crate::user::Owner;
 
@@ -22,10 +22,7 @@ fn exemption(session: &AdminSession) -> String {
 }
 
 pub(super) fn has_ended(state: &dyn StateRead, session: &AdminSession) -> bool {
-    let time = |name: &str| {
-        let Record::SignedOut(marker) = state.stored(&Key::SignedOut(name.into()))? else { return None };
-        Some(marker.at)
-    };
+    let time = |name: &str| state.stored(&key::SignedOut(name.into())).map(|marker| marker.at);
     let last = time(&session.owner.key_text()).max(time(session.owner.resolver.as_str()));
     (last >= Some(session.started_at) && time(&exemption(session)) < last)
         || state.stored(&Key::Revocation(session.id.as_str().into())).is_some()
@@ -34,7 +31,7 @@ pub(super) fn has_ended(state: &dyn StateRead, session: &AdminSession) -> bool {
 pub(super) fn end(cx: &mut Context<'_>, id: &str) {
     if !is_level_current(cx.view.untracked_state()) {
         let expires_at = cx.facts.now.plus_seconds(SESSION_SECONDS_MAX);
-        cx.view.put(Key::Revocation(id.into()), Record::Revocation(RevocationV1 { expires_at }));
+        cx.view.put(key::Revocation(id.into()), RevocationV1 { expires_at });
     }
 }
 
@@ -51,7 +48,7 @@ pub(super) fn sign_out(cx: &mut Context<'_>, owners: &[&Owner]) -> bool {
     let own = cx.facts.caller.session.iter().filter(|session| !has_ended(state, session));
     let marker = SignedOutV1 { at, expires_at: at.plus_seconds(SESSION_SECONDS_MAX) };
     for name in names.chain(own.map(|session| exemption(session).into())).collect::<BTreeSet<_>>() {
-        cx.view.put(Key::SignedOut(name), Record::SignedOut(marker));
+        cx.view.put(key::SignedOut(name), marker);
     }
     true
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use crate::context::Context;
 use crate::policy::Policy;
 use crate::policy::catalogue::authentication::OTPPIN;
-use crate::record::{Key, Record, SignedOutV1};
+use crate::record::{Key, Record, SignedOutV1, key};
 use crate::state::txn::Revision;
 use crate::user::{ApplicationName, PolicyName};
 
@@ -15,8 +15,8 @@ use crate::user::{ApplicationName, PolicyName};
 const MARKER_SECONDS: u64 = 365 * 86_400;
 
 /// `None` stands for LinOTP's rules. No resolver has this name, so no administrator's sign-out has the same key.
-fn marker_key(application: Option<&ApplicationName>) -> Key {
-    Key::SignedOut(format!("challenges {}", application.map_or("", ApplicationName::as_str)).into())
+fn marker_key(application: Option<&ApplicationName>) -> key::SignedOut {
+    key::SignedOut(format!("challenges {}", application.map_or("", ApplicationName::as_str)).into())
 }
 
 /// Returns true if the first factor has changed since a challenge was opened at this revision.
@@ -62,5 +62,5 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
         }
     }
     let marker = SignedOutV1 { at: cx.facts.now, expires_at: cx.facts.now.plus_seconds(MARKER_SECONDS) };
-    markers.into_iter().for_each(|key| cx.view.put(key, Record::SignedOut(marker)));
+    markers.into_iter().for_each(|key| cx.view.put(key, marker));
 }

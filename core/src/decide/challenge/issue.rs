@@ -13,7 +13,7 @@ use crate::decide::auth_context::AuthContext;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
-use crate::record::{IndexKey, Key, Record, TokenV1, transaction_root};
+use crate::record::{IndexKey, Key, TokenV1, key, transaction_root};
 use crate::state::serials;
 use crate::token::challenge::store;
 use crate::token::{Attribute, Cooldown, NewChallenge};
@@ -136,7 +136,7 @@ fn reuse_open_challenge(
     };
     let earlier =
         unexpired_for_token(cx, &target.serial, &target.token, None).into_iter().find(is_in_cooldown)?;
-    cx.view.put(Key::Challenge(id.clone()), Record::Challenge(earlier.record));
+    cx.view.put(key::Challenge(id.clone()), earlier.record);
     let attributes = vec![
         ("info", Attribute::Text("challenge already submitted".to_owned())),
         ("state", Attribute::Text(id.to_string())),

@@ -1,10 +1,8 @@
 //! Records that audit log rows are lost.
 
-use std::sync::Arc;
-
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::record::{AuditGapV1, Key, Record};
+use crate::record::{AuditGapV1, key};
 
 /// Number of gaps that stay on record after retention has passed them.
 const EXPIRED_GAPS_MAX: usize = 100;
@@ -18,14 +16,8 @@ impl Request for RecordGap {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let new = &self.0;
-        let mut gaps = match cx.view.get(&Key::AuditGaps) {
-            Some(Record::AuditGaps(gaps)) => gaps.to_vec(),
-            _ => Vec::new(),
-        };
-        let anchor = match cx.view.get(&Key::AuditAnchor) {
-            Some(Record::AuditAnchor(anchor)) => anchor.number,
-            _ => 0,
-        };
+        let mut gaps = cx.view.get(&key::AuditGaps).unwrap_or_default().to_vec();
+        let anchor = cx.view.get(&key::AuditAnchor).map_or(0, |anchor| anchor.number);
         gaps.retain(|old| !(new.contains(old.first) && new.contains(old.last) && old.rows() < new.rows()));
         let touches = |old: &AuditGapV1| {
             old.first <= new.last.saturating_add(1) && new.first <= old.last.saturating_add(1)
@@ -35,7 +27,7 @@ impl Request for RecordGap {
         }
         gaps.insert(gaps.partition_point(|old| old.first < new.first), new.clone());
         gaps.drain(..gaps.partition_point(|old| old.last <= anchor).saturating_sub(EXPIRED_GAPS_MAX));
-        cx.view.put(Key::AuditGaps, Record::AuditGaps(Arc::new(gaps)));
+        cx.view.put(key::AuditGaps, gaps);
         cx.audit.success = true;
         cx.note(&new.to_string());
         Ok(())

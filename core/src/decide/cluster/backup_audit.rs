@@ -2,7 +2,7 @@
 
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::record::{Key, Record};
+use crate::record::key;
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 
@@ -28,7 +28,7 @@ impl Request for ConfirmBackup {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        cx.view.put(Key::LastBackup, Record::LastBackup(cx.facts.now));
+        cx.view.put(key::LastBackup, cx.facts.now);
         cx.audit.success = true;
         Ok(())
     }
@@ -37,7 +37,7 @@ impl Request for ConfirmBackup {
 /// Returns when a backup of this cluster was last verified.
 #[must_use]
 pub fn last_backup(state: &dyn StateRead) -> Option<UnixMillis> {
-    if let Record::LastBackup(at) = state.stored(&Key::LastBackup)? { Some(at) } else { None }
+    state.stored(&key::LastBackup)
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::record::{IndexKey, Key, NodeEntry, Record};
+use crate::record::{IndexKey, Key, NodeEntry, TypedKey, key};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 
@@ -49,9 +49,8 @@ pub fn backup_nodes(
     let registry = super::node_registry::nodes(state);
     let was_outlived = |node: &u64| matches!(registry.nodes.get(node), Some(NodeEntry::Retired(at)) if Some(*at) < last_backup);
     let node_of = |key: &Key| {
-        let (Key::ApiKey(name), Record::ApiKey(record)) = (key, state.stored(key)?) else {
-            return None;
-        };
+        let key = key::ApiKey::from_key(key)?;
+        let (record, name) = (state.stored(&key)?, key.0);
         let is_valid = !record.is_invalidated() && record.expires_at.is_none_or(|end| now < end);
         let job = BackupJob::from_key_name(name.as_str()).filter(|_| is_valid)?;
         job.node.filter(|node| !was_outlived(node))

@@ -1,7 +1,6 @@
 //! Initializes a new cluster.
 
 use crate::decide::admins::local_accounts::{put_admin, reject_common_password};
-use std::sync::Arc;
 
 use super::audit_signing::generate_signing_secret;
 use crate::context::{Context, Request};
@@ -12,7 +11,7 @@ use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decide::system::applications::SetApplication;
 use crate::decide::system::self_enrollment::SetSelfEnrollment;
 use crate::decision::Stop;
-use crate::record::{ApplicationKind, FORMAT_LEVEL, Key, RealmV1, Record, ResolverKind, ResolverV1};
+use crate::record::{ApplicationKind, FORMAT_LEVEL, Key, RealmV1, ResolverKind, ResolverV1, key};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::SIGNING_KEY_NAME;
 use crate::secret::{Keyring, SealError, SecretText};
@@ -60,7 +59,7 @@ impl Request for Bootstrap {
             put_admin(cx, login, password)?;
             cx.view.put(Key::AdminRecovery(login.as_str().into()), FIRST_OWNER);
         }
-        cx.view.put(Key::FormatLevel, Record::FormatLevel(self.level.unwrap_or(FORMAT_LEVEL)));
+        cx.view.put(key::FormatLevel, self.level.unwrap_or(FORMAT_LEVEL));
         upgrade::skip_all(cx);
         for (key, value) in LINOTP_ENTRIES {
             set_plaintext_setting(cx, key, value);
@@ -69,12 +68,9 @@ impl Request for Bootstrap {
             set_plaintext_setting(cx, "site_name", name);
         }
         let resolver = ResolverV1 { kind: ResolverKind::Sql, parameters: Default::default(), readonly: true };
-        cx.view.put(
-            Key::Resolver(ResolverName::from(LOCAL_ADMIN_RESOLVER)),
-            Record::Resolver(Arc::new(resolver)),
-        );
+        cx.view.put(key::Resolver(ResolverName::from(LOCAL_ADMIN_RESOLVER)), resolver);
         let realm = RealmV1 { resolvers: vec![spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER)] };
-        cx.view.put(Key::Realm(RealmName::from(ADMIN_REALM)), Record::Realm(Arc::new(realm)));
+        cx.view.put(key::Realm(RealmName::from(ADMIN_REALM)), realm);
         let signing_key: [u8; 32] = cx.random.bytes();
         put_cluster_secret(cx, SIGNING_KEY_NAME, &signing_key)?;
         generate_signing_secret(cx)?;
@@ -105,6 +101,7 @@ mod tests {
     use crate::decide::system::settings::{ConfigView, GetConfig};
     use crate::decide::test_state::TestState;
     use crate::decision::Refusal;
+    use crate::record::Record;
 
     fn bootstrap() -> Bootstrap {
         Bootstrap { admin: Some(("root".to_owned(), SecretText::from("toor"))), ..Bootstrap::default() }

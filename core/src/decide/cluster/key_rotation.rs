@@ -10,7 +10,6 @@
 //! the old PIN key is stored as an encrypted cluster secret. The old cluster key is then no longer needed.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use tessera_texts::text;
@@ -18,7 +17,7 @@ use tessera_texts::text;
 use super::bootstrap::KEY_CHECK;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::record::{ClusterSecretV1, Key, Record};
+use crate::record::{ClusterSecretV1, Key, TypedKey, key};
 use crate::secret::{KeyId, Keyring, Purpose, SealError};
 use crate::state::StateRead;
 use crate::state::txn::Revision;
@@ -26,8 +25,8 @@ use crate::state::txn::Revision;
 /// Stored PIN keys are named with this prefix followed by the cluster key ID.
 const PIN_KEY_PREFIX: &str = "pin-key-";
 
-pub(crate) fn key_check_record_key() -> Key {
-    Key::ClusterSecret(KEY_CHECK.into())
+pub(crate) fn key_check_record_key() -> key::ClusterSecret {
+    key::ClusterSecret(KEY_CHECK.into())
 }
 
 /// `cluster/keys/rotate`: switches to a new key for encrypting secrets.
@@ -42,7 +41,7 @@ impl Request for SwitchKey {
     type Reply = KeyId;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<KeyId, Stop> {
-        let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check_record_key()) else {
+        let Some(check) = cx.view.get(&key_check_record_key()) else {
             return Err(Refusal::Unavailable(text!(error_cluster_still_bootstrapping)).into());
         };
         let from = check.secret.key;
@@ -70,8 +69,7 @@ impl SwitchKey {
     fn store(self, cx: &mut Context<'_>, name: &str, secret: &[u8]) -> Result<(), SealError> {
         let nonce = cx.random.bytes();
         let secret = cx.facts.keyring.seal_with_key(self.to, Purpose::Cluster, name, secret, nonce)?;
-        let record = Record::ClusterSecret(Arc::new(ClusterSecretV1 { secret }));
-        cx.view.put(Key::ClusterSecret(name.into()), record);
+        cx.view.put(key::ClusterSecret(name.into()), ClusterSecretV1 { secret });
         Ok(())
     }
 }
@@ -95,7 +93,7 @@ impl Request for Reseal {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ResealCounts, Stop> {
-        let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check_record_key()) else {
+        let Some(check) = cx.view.get(&key_check_record_key()) else {
             return Ok(ResealCounts::default());
         };
         let current = check.secret.key;
@@ -125,15 +123,14 @@ impl Request for Reseal {
 /// Returns the current key and the revision of the key check record, or `None` before bootstrap.
 #[must_use]
 pub fn current_key(state: &dyn StateRead) -> Option<(KeyId, Revision)> {
-    let slot = state.record(&key_check_record_key())?;
-    let Record::ClusterSecret(check) = slot.record else { return None };
-    Some((check.secret.key, slot.revision))
+    let slot = state.record(&key_check_record_key().into())?;
+    Some((key::ClusterSecret::value(slot.record)?.secret.key, slot.revision))
 }
 
 /// Returns only the revision from [`current_key`], or 0 before bootstrap.
 #[must_use]
 pub fn key_revision(state: &dyn StateRead) -> Revision {
-    state.record_revision(&key_check_record_key())
+    state.record_revision(&key_check_record_key().into())
 }
 
 /// Syncs a keyring with the state by activating the current key and loading the stored PIN keys.
@@ -158,16 +155,10 @@ pub fn sync_keyring(state: &dyn StateRead, keyring: &mut Keyring) -> Result<(), 
 }
 
 fn stored_pin_keys(state: &dyn StateRead) -> Vec<(KeyId, Arc<ClusterSecretV1>)> {
-    let mut found = Vec::new();
-    state.scan(&Key::ClusterSecret(PIN_KEY_PREFIX.into()), &mut |key, slot| {
-        let Key::ClusterSecret(name) = key else { return ControlFlow::Break(()) };
-        let Some(number) = name.strip_prefix(PIN_KEY_PREFIX) else { return ControlFlow::Break(()) };
-        if let (Ok(id), Record::ClusterSecret(secret)) = (number.parse(), &slot.record) {
-            found.push((KeyId(id), secret.clone()));
-        }
-        ControlFlow::Continue(())
-    });
-    found
+    let secrets = state.records(key::ClusterSecret(PIN_KEY_PREFIX.into()));
+    secrets
+        .filter_map(|(key, secret)| Some((KeyId(key.0.strip_prefix(PIN_KEY_PREFIX)?.parse().ok()?), secret)))
+        .collect()
 }
 
 /// Finds up to `limit` records with a secret that is not encrypted with `current`, and returns their keys in order.
@@ -175,22 +166,11 @@ fn stored_pin_keys(state: &dyn StateRead) -> Vec<(KeyId, Arc<ClusterSecretV1>)> 
 /// The scan begins at the key that follows `after`, and reads all remaining records if none match.
 #[must_use]
 pub fn stale_records(state: &dyn StateRead, after: Option<&Key>, current: KeyId, limit: usize) -> Vec<Key> {
-    let mut found = Vec::new();
-    // The record key that sorts first.
-    let first = Key::Token("".into());
-    state.scan(after.unwrap_or(&first), &mut |key, slot| {
-        if found.len() >= limit {
-            return ControlFlow::Break(());
-        }
-        let result = slot.record.reseal(key, &mut |_, _, sealed| {
-            if sealed.key == current { Ok(None) } else { Err(()) }
-        });
-        if result.is_err() && after != Some(key) {
-            found.push(key.clone());
-        }
-        ControlFlow::Continue(())
-    });
-    found
+    let records =
+        state.records(after.cloned().unwrap_or_else(Key::first)).filter(|(key, _)| after != Some(key));
+    let stale = records
+        .filter_map(|(key, record)| record.sealing_keys(&key).iter().any(|id| *id != current).then_some(key));
+    stale.take(limit).collect()
 }
 
 /// Counts how many secrets depend on each key.
@@ -213,20 +193,14 @@ impl ClusterKeyUsage {
             pin_keys: stored_pin_keys(state).into_iter().map(|(id, _)| id).collect(),
             ..Self::default()
         };
-        let mut count = |key: &Key, record: &Record| {
-            // `reseal` cannot fail here, because the callback only inspects the secrets.
-            let _ = record.reseal(key, &mut |_, _, sealed| {
-                *usage.sealed.entry(sealed.key).or_default() += 1;
-                Ok::<_, std::convert::Infallible>(None)
-            });
+        for (key, record) in state.records(Key::first()) {
             if let Some(hash) = record.pin_hash() {
                 *usage.pin_counts_by_key.entry(hash.key).or_default() += 1;
             }
-        };
-        state.scan(&Key::Token("".into()), &mut |key, slot| {
-            count(key, &slot.record);
-            ControlFlow::Continue(())
-        });
+            for id in record.sealing_keys(&key) {
+                *usage.sealed.entry(id).or_default() += 1;
+            }
+        }
         usage
     }
 

@@ -12,7 +12,7 @@ use tessera_texts::text;
 
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::record::{InvitationV1, Key, NodeEntry, NodeMemberV1, NodesV1, Record};
+use crate::record::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1, key};
 use crate::secret::{SecretText, constant_time_eq};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -82,10 +82,7 @@ pub struct AuditClusterCommand {
 /// Returns the node registry, which is empty until bootstrap has completed.
 #[must_use]
 pub fn nodes(state: &dyn StateRead) -> Arc<NodesV1> {
-    match state.stored(&Key::Nodes) {
-        Some(Record::Nodes(nodes)) => nodes,
-        _ => Arc::default(),
-    }
+    state.stored(&key::Nodes).unwrap_or_default()
 }
 
 /// Formats IDs as an English list: `1`, `1 and 2`, `1, 2 and 3`.
@@ -100,14 +97,11 @@ pub fn format_id_list(ids: impl IntoIterator<Item = u64>) -> String {
 }
 
 pub(super) fn load(cx: &mut Context<'_>) -> Option<NodesV1> {
-    match cx.view.get(&Key::Nodes) {
-        Some(Record::Nodes(nodes)) => Some((*nodes).clone()),
-        _ => None,
-    }
+    cx.view.get(&key::Nodes).map(Arc::unwrap_or_clone)
 }
 
 pub(super) fn store(cx: &mut Context<'_>, nodes: NodesV1) {
-    cx.view.put(Key::Nodes, Record::Nodes(Arc::new(nodes)));
+    cx.view.put(key::Nodes, nodes);
 }
 
 pub(super) fn rejection(text: impl Into<String>) -> Stop {

@@ -3,8 +3,6 @@
 //! Unlike a backup, that state is nearly current and comes with its audit log. So the audit signing key, the sinks'
 //! cursors, API keys, links and jobs all stay.
 
-use std::ops::ControlFlow;
-
 use super::node_registry::{
     self, NodeInvitation, RegisterNode, TOKEN_LIFETIME_SECONDS, token_hash, token_text,
 };
@@ -53,16 +51,15 @@ impl Request for Recover {
     fn decide(&self, cx: &mut Context<'_>) -> Result<SkipSummary, Stop> {
         cx.audit.success = true;
         cx.note(&self.origin);
-        cx.view.untracked_state().scan(&Key::Challenge("".into()), &mut |key, _| {
+        for (key, _) in cx.view.untracked_state().records(Key::Challenge("".into())) {
             // These may have been used up on the lost nodes.
             if matches!(
                 key,
                 Key::Challenge(_) | Key::ChallengeOrigin(_) | Key::Message(_) | Key::CachedLogin(_)
             ) {
-                cx.view.delete(key.clone());
+                cx.view.delete(key);
             }
-            ControlFlow::Continue(())
-        });
+        }
         // Otherwise, old nodes that come back could issue sessions for this cluster.
         let signing_key: [u8; 32] = cx.random.bytes();
         put_cluster_secret(cx, SIGNING_KEY_NAME, &signing_key)?;

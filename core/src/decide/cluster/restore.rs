@@ -3,9 +3,6 @@
 //! OTPs that may have been used since the backup are skipped. Open challenges, administrator sessions and API keys are
 //! invalidated, because they may have been answered or revoked since then.
 
-use std::ops::ControlFlow;
-use std::sync::Arc;
-
 use super::audit_signing::generate_signing_secret;
 use super::bootstrap::KEY_CHECK;
 use super::unseen_otps;
@@ -13,7 +10,7 @@ use crate::context::{Context, Request};
 use crate::decide::admins::token_requirement::FIRST_OWNER;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::{Refusal, Stop};
-use crate::record::{ApiKeyV1, Key, OnRestore, Record};
+use crate::record::{ApiKeyV1, Key, OnRestore, key};
 use crate::secret::SIGNING_KEY_NAME;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -45,24 +42,15 @@ impl Request for Restore {
             return Err(Refusal::Invalid(problem.into()).into());
         }
         let mut restored = RestoreSummary::default();
-        let mut dropped = Vec::new();
-        let mut api_keys = Vec::new();
-        state.scan(&Key::Token("".into()), &mut |key, slot| {
-            if key.on_restore() != OnRestore::Keep && slot.record != FIRST_OWNER {
-                dropped.push(key.clone());
+        for (key, record) in state.records(Key::first()) {
+            if key.on_restore() != OnRestore::Keep && record != FIRST_OWNER {
+                restored.dropped += u64::from(key.on_restore() == OnRestore::Drop);
+                cx.view.delete(key);
             }
-            if let (Key::ApiKey(_), Record::ApiKey(record)) = (key, &slot.record) {
-                api_keys.push((key.clone(), record.clone()));
-            }
-            ControlFlow::Continue(())
-        });
-        for key in dropped {
-            restored.dropped += u64::from(key.on_restore() == OnRestore::Drop);
-            cx.view.delete(key);
         }
-        for (key, record) in api_keys {
-            let record = ApiKeyV1 { secret_hash: ApiKeyV1::INVALIDATED_HASH, ..ApiKeyV1::clone(&record) };
-            cx.view.put(key, Record::ApiKey(Arc::new(record)));
+        for (key, record) in state.records(key::ApiKey("".into())) {
+            cx.view
+                .put(key, ApiKeyV1 { secret_hash: ApiKeyV1::INVALIDATED_HASH, ..ApiKeyV1::clone(&record) });
             restored.invalidated_keys += 1;
         }
         let signing_key: [u8; 32] = cx.random.bytes();
@@ -78,6 +66,8 @@ impl Request for Restore {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use super::super::bootstrap::Bootstrap;
     use super::*;
     use crate::decide::admins::api_key::{CreateApiKey, ListApiKeys, VerifiedApiKey};
@@ -85,7 +75,7 @@ mod tests {
     use crate::decide::fixtures::{add_challenge, root_admin};
     use crate::decide::login::validate::{Check, CheckSerial};
     use crate::decide::test_state::TestState;
-    use crate::record::{AutoResync, RevocationV1};
+    use crate::record::{AutoResync, Record, RevocationV1};
     use crate::secret::SecretText;
     use crate::state::StateRead as _;
     use crate::time::UnixMillis;

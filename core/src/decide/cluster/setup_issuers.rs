@@ -17,7 +17,7 @@ use crate::decide::rights::limiting_grants;
 use crate::decide::system::doctor::finding::{AffectedObject, Finding};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, cluster};
-use crate::record::{IssuerV1, Key, NodeEntry, Record, RedemptionV1, SetupTokensV1};
+use crate::record::{IssuerV1, Key, NodeEntry, RedemptionV1, SetupTokensV1, key};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::Owner;
@@ -37,7 +37,7 @@ pub(super) enum IssuerStatus {
 /// Reports the setup tokens that were exchanged for the current keys, but whose nodes have not joined.
 #[must_use]
 pub fn keys_without_node(state: &dyn StateRead, now: UnixMillis) -> Vec<Finding> {
-    let Some(Record::SetupTokens(tokens)) = state.stored(&Key::SetupTokens) else {
+    let Some(tokens) = state.stored(&key::SetupTokens) else {
         return Vec::new();
     };
     let registry = node_registry::nodes(state);
@@ -65,15 +65,12 @@ fn is_open(entry: Option<&NodeEntry>, now: UnixMillis) -> bool {
 }
 
 fn load(cx: &mut Context<'_>) -> SetupTokensV1 {
-    match cx.view.get(&Key::SetupTokens) {
-        Some(Record::SetupTokens(tokens)) => Arc::unwrap_or_clone(tokens),
-        _ => SetupTokensV1::default(),
-    }
+    Arc::unwrap_or_clone(cx.view.get(&key::SetupTokens).unwrap_or_default())
 }
 
 fn store(cx: &mut Context<'_>, tokens: SetupTokensV1) {
     if tokens != load(cx) {
-        cx.view.put(Key::SetupTokens, Record::SetupTokens(Arc::new(tokens)));
+        cx.view.put(key::SetupTokens, tokens);
     }
 }
 

@@ -1,6 +1,5 @@
 //! Invalidates the OTPs that may have been used after a backup was taken, or after a node lost contact.
 
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::context::{Context, CounterRule};
@@ -27,8 +26,8 @@ pub(super) fn skip(cx: &mut Context<'_>, counters: u64) -> SkipSummary {
     let (state, configuration) = (cx.view.untracked_state(), cx.view.configuration());
     let window = RestoreWindow { counters, now: cx.facts.now, settings: &configuration.settings };
     let mut summary = SkipSummary::default();
-    state.scan(&Key::Token("".into()), &mut |key, slot| {
-        match (key, &slot.record) {
+    for (key, record) in state.records(Key::first()) {
+        match (&key, &record) {
             (Key::Token(serial), Record::Token(token)) if applies(token) => {
                 let mut usage = UsageV1::clone(&state.usage(serial));
                 if skipped_otps::skip(token, &mut usage, window).is_ok() {
@@ -42,19 +41,18 @@ pub(super) fn skip(cx: &mut Context<'_>, counters: u64) -> SkipSummary {
             (_, Record::Undo(entry)) if entry.action.keeps_seed() && applies(&entry.token) => {
                 let mut entry = UndoEntryV1::clone(entry);
                 match skipped_otps::skip(&entry.token, &mut entry.usage, window) {
-                    Ok(()) => cx.view.put(key.clone(), Record::Undo(Arc::new(entry))),
-                    Err(_) => cx.view.delete(key.clone()),
+                    Ok(()) => cx.view.put(key, Record::Undo(Arc::new(entry))),
+                    Err(_) => cx.view.delete(key),
                 }
             }
             (_, Record::UsedOtps(used)) => {
                 let counters = counters.saturating_add(used.pending_skip.map_or(0, |skip| skip.counters));
                 let pending_skip = Some(OtpSkipV1 { counters, until: window.now });
-                cx.view.put(key.clone(), Record::UsedOtps(UsedOtpsV1 { pending_skip, ..*used }));
+                cx.view.put(key, Record::UsedOtps(UsedOtpsV1 { pending_skip, ..*used }));
             }
             _ => {}
         }
-        ControlFlow::Continue(())
-    });
+    }
     passkey::revoke_challenges(cx);
     cx.note(&format!("{} counters advanced by {counters}", summary.advanced));
     summary

@@ -14,7 +14,7 @@ use super::item::{ItemChange, ItemId};
 use crate::context::Context;
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decision::{Refusal, Stop};
-use crate::record::{ConfigChangeV1, ConfigHistoryV1, Key, Record};
+use crate::record::{ConfigChangeV1, ConfigHistoryV1, Key, key};
 use crate::secret::Purpose;
 
 const CHANGES_MAX: u64 = 1000;
@@ -59,7 +59,7 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
             .transpose()?,
     };
     history.bytes += size(&change);
-    cx.view.put(key(history.current), Record::ConfigChange(Arc::new(change)));
+    cx.view.put(key(history.current), change);
     while history.current - history.oldest > CHANGES_MAX
         || (history.bytes > TOTAL_BYTES_MAX && history.oldest < history.current)
     {
@@ -68,7 +68,7 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
         history.bytes = history.bytes.saturating_sub(freed);
         cx.view.delete(key(history.oldest));
     }
-    cx.view.put(Key::ConfigHistory, Record::ConfigHistory(history));
+    cx.view.put(key::ConfigHistory, history);
     Ok(())
 }
 
@@ -76,23 +76,18 @@ fn size(change: &ConfigChangeV1) -> u64 {
     change.details.as_ref().map_or(0, |details| details.ciphertext.len() as u64)
 }
 
-fn key(version: u64) -> Key {
-    Key::ConfigChange(version.to_string().into())
+fn key(version: u64) -> key::ConfigChange {
+    key::ConfigChange(version.to_string().into())
 }
 
 pub(super) fn extent(cx: &mut Context<'_>) -> ConfigHistoryV1 {
-    match cx.view.get(&Key::ConfigHistory) {
-        Some(Record::ConfigHistory(history)) => history,
-        _ => ConfigHistoryV1::default(),
-    }
+    cx.view.get(&key::ConfigHistory).unwrap_or_default()
 }
 
 /// The read needs no precondition: a change's content is fixed, and it is removed together with a write to the extent.
 pub(super) fn load(cx: &Context<'_>, version: u64) -> Result<Arc<ConfigChangeV1>, Refusal> {
-    match cx.view.untracked_state().stored(&key(version)) {
-        Some(Record::ConfigChange(change)) => Ok(change),
-        _ => Err(Refusal::NotFound(text!(error_change_version_not_in, version)).about("version")),
-    }
+    let change = cx.view.untracked_state().stored(&key(version));
+    change.ok_or_else(|| Refusal::NotFound(text!(error_change_version_not_in, version)).about("version"))
 }
 
 pub(super) fn details(cx: &Context<'_>, version: u64) -> Result<Details, Stop> {

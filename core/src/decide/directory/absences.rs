@@ -15,7 +15,7 @@ use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::{Answer, Question};
-use crate::record::{AbsenceV1, IndexKey, Key, Record};
+use crate::record::{AbsenceV1, IndexKey, Key, key};
 use crate::resolver::roster::{Freshness, Roster};
 use crate::state::is_level_current;
 use crate::user::user_input::unicode_forms;
@@ -31,7 +31,7 @@ pub const BATCH_SIZE: usize = 16;
 
 /// Returns the resolvers that did not have this exact spelling, and whether that needs confirming.
 fn stored(cx: &Context<'_>, spelling: &str) -> (BTreeSet<ResolverSpec>, bool) {
-    let Some(Record::Absence(record)) = cx.view.peek(&Key::Absence(spelling.into())) else {
+    let Some(record) = cx.view.peek(&key::Absence(spelling.into())) else {
         return (BTreeSet::new(), false);
     };
     let is_due = record.expires_at <= cx.facts.now.plus_seconds(LIFETIME_SECONDS - RENEWAL_SECONDS);
@@ -81,13 +81,13 @@ pub(crate) fn learn(cx: &mut Context<'_>) {
         if resolvers == before && !(is_due && may_add) {
             continue;
         }
-        let key = Key::Absence(spelling.into());
+        let key = key::Absence(spelling.into());
         cx.view.read(&key);
         if resolvers.is_empty() {
             cx.view.delete(key);
         } else {
             let expires_at = cx.facts.now.plus_seconds(LIFETIME_SECONDS);
-            cx.view.put(key, Record::Absence(Arc::new(AbsenceV1 { resolvers, expires_at })));
+            cx.view.put(key, AbsenceV1 { resolvers, expires_at });
         }
     }
 }

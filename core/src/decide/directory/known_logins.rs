@@ -1,12 +1,11 @@
 //! The logins of users who have or need a second factor, which stay known when their directory fails or changes.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decision::facts::{Answer, Question};
-use crate::record::{IndexKey, Key, Record, RequiredFactorV1, TokenTrustV1};
+use crate::record::{IndexKey, Key, Record, RequiredFactorV1, TokenTrustV1, key};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
 
 /// An account that had a login when it was last seen.
@@ -52,22 +51,13 @@ pub(crate) fn all_accounts_named(cx: &Context<'_>, login: &str) -> Vec<KnownAcco
 
 /// Returns an account's record as it was before this request, without a precondition.
 pub(crate) fn required_factor(cx: &Context<'_>, owner: &Owner) -> Option<Arc<RequiredFactorV1>> {
-    let slot = cx.view.untracked_state().record(&Key::RequiredFactor(owner.key_text()))?;
-    if let Record::RequiredFactor(required) = slot.record { Some(required) } else { None }
+    cx.view.untracked_state().stored(&key::RequiredFactor(owner.key_text()))
 }
 
 pub(crate) fn required_factors(cx: &Context<'_>, resolver: &ResolverSpec) -> Vec<Arc<RequiredFactorV1>> {
-    let first = Key::RequiredFactor(Owner { resolver: resolver.clone(), user_id: "".into() }.key_text());
-    let mut records = Vec::new();
-    cx.view.untracked_state().scan(&first, &mut |_, slot| {
-        let Record::RequiredFactor(found) = &slot.record else { return ControlFlow::Break(()) };
-        if found.owner.resolver != *resolver {
-            return ControlFlow::Break(());
-        }
-        records.push(found.clone());
-        ControlFlow::Continue(())
-    });
-    records
+    let first = key::RequiredFactor(Owner { resolver: resolver.clone(), user_id: "".into() }.key_text());
+    let records = cx.view.untracked_state().records(first).map(|(_, record)| record);
+    records.take_while(|record| record.owner.resolver == *resolver).collect()
 }
 
 /// Returns the users whom this request has looked up anyway.
@@ -118,6 +108,6 @@ pub(crate) fn record_token_login(cx: &mut Context<'_>, serial: &Serial, login: &
     let login = login.to_lowercase();
     if record.login.as_deref() != Some(&login) {
         let record = TokenTrustV1 { login: Some(login.into()), ..Arc::unwrap_or_clone(record) };
-        cx.view.put(Key::TokenTrust(serial.clone()), Record::TokenTrust(Arc::new(record)));
+        cx.view.put(key::TokenTrust(serial.clone()), record);
     }
 }

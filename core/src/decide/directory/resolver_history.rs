@@ -8,7 +8,7 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 
 use crate::context::Context;
-use crate::record::{AccountMoveV1, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1};
+use crate::record::{AccountMoveV1, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1, key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of, spec};
 use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserId};
 
@@ -16,11 +16,7 @@ type Replacements = BTreeSet<(ResolverName, ResolverName)>;
 
 /// Records no precondition, because the history changes together with the configuration or with the tokens concerned.
 pub(crate) fn read(cx: &Context<'_>) -> Option<Arc<ResolverHistoryV1>> {
-    if let Record::ResolverHistory(history) = cx.view.peek(&Key::ResolverHistory)? {
-        Some(history)
-    } else {
-        None
-    }
+    cx.view.peek(&key::ResolverHistory)
 }
 
 fn update(cx: &mut Context<'_>, change: impl FnOnce(&Context<'_>, &mut ResolverHistoryV1)) {
@@ -35,17 +31,14 @@ fn update(cx: &mut Context<'_>, change: impl FnOnce(&Context<'_>, &mut ResolverH
     }
     store_replacements(cx, &known | &completed);
     if after != *before {
-        cx.view.put(Key::ResolverHistory, Record::ResolverHistory(Arc::new(after)));
+        cx.view.put(key::ResolverHistory, after);
     }
 }
 
 /// Returns the pairs of resolvers of which one has replaced the other. One that was deleted, or pointed at another server,
 /// has replaced itself.
 pub(crate) fn replacements(cx: &Context<'_>) -> Replacements {
-    match cx.view.peek(&Key::ResolverLinks) {
-        Some(Record::ResolverLinks(stored)) => Arc::unwrap_or_clone(stored),
-        _ => Replacements::new(),
-    }
+    Arc::unwrap_or_clone(cx.view.peek(&key::ResolverLinks).unwrap_or_default())
 }
 
 /// Always writes the record, which allows the transaction to be large.
@@ -53,15 +46,12 @@ pub(crate) fn record_replacement(cx: &mut Context<'_>, old: &ResolverSpec, new: 
     cx.view.read(&Key::ResolverLinks);
     let mut pairs = replacements(cx);
     pairs.insert((old.resolver(), new.resolver()));
-    cx.view.put(Key::ResolverLinks, Record::ResolverLinks(Arc::new(pairs)));
+    cx.view.put(key::ResolverLinks, pairs);
 }
 
 pub(crate) fn store_replacements(cx: &mut Context<'_>, pairs: Replacements) {
-    if !pairs.is_empty() {
-        let record = Record::ResolverLinks(Arc::new(pairs));
-        if cx.view.get(&Key::ResolverLinks).as_ref() != Some(&record) {
-            cx.view.put(Key::ResolverLinks, record);
-        }
+    if !pairs.is_empty() && cx.view.get(&key::ResolverLinks).as_deref() != Some(&pairs) {
+        cx.view.put(key::ResolverLinks, pairs);
     }
 }
 
@@ -104,7 +94,7 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
         }
         let exists = |spec: &ResolverSpec| cx.view.peek(&Key::Resolver(name_of(spec).into())).is_some();
         let uses = |name: &RealmName, spec: &ResolverSpec| {
-            let Record::Realm(realm) = cx.view.peek(&Key::Realm(name.clone()))? else { return None };
+            let realm = cx.view.peek(&key::Realm(name.clone()))?;
             Some(realm.resolvers.contains(spec))
         };
         history.removals.retain(|(realm, spec)| exists(spec) && uses(realm, spec) == Some(false));
@@ -219,7 +209,7 @@ pub(crate) fn record_move(
     accounts.sort_unstable();
     // Derived from the content, so that repeating a move stores nothing new.
     let key: Arc<str> = data_encoding::HEXLOWER.encode(&digest.finalize()).into();
-    cx.view.put(Key::MovedAccounts(key.clone()), Record::MovedAccounts(accounts.into()));
+    cx.view.put(key::MovedAccounts(key.clone()), accounts);
     let moved = AccountMoveV1 { from: from.clone(), to: to.clone(), accounts: key, is_stale: false };
     update(cx, |_, history| {
         history.moves.retain(|earlier| *earlier != moved);
@@ -238,9 +228,7 @@ pub(crate) fn has_moved_to(cx: &Context<'_>, account: &Owner, target: &Owner) ->
 
 /// Returns the account that holds the second factors of this user ID after a move.
 pub(crate) fn destination(cx: &Context<'_>, moved: &AccountMoveV1, user_id: &UserId) -> Option<Owner> {
-    let Record::MovedAccounts(accounts) = cx.view.peek(&Key::MovedAccounts(moved.accounts.clone()))? else {
-        return None;
-    };
+    let accounts = cx.view.peek(&key::MovedAccounts(moved.accounts.clone()))?;
     let index = accounts.binary_search_by_key(&hash(user_id), |account| account.from).ok()?;
     Some(Owner { resolver: moved.to.clone(), user_id: accounts.get(index)?.to.clone() })
 }
@@ -254,7 +242,7 @@ pub(crate) fn completed_replacements(cx: &Context<'_>, history: &ResolverHistory
     let mut pairs: Vec<_> =
         moves.chain(swaps).chain(relocations).map(|(old, new)| (old.clone(), new.clone())).collect();
     for (name, old) in &history.deleted_realms {
-        if let Some(Record::Realm(realm)) = cx.view.peek(&Key::Realm(name.clone()))
+        if let Some(realm) = cx.view.peek(&key::Realm(name.clone()))
             && !realm.resolvers.contains(old)
         {
             let added = realm

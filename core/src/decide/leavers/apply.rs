@@ -12,7 +12,7 @@ use crate::decide::tokens::revocation::revoke_inactive;
 use crate::decide::tokens::undo_journal;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
-use crate::record::{Key, LeaverMarkV1, OperationV1, Record, UndoAction};
+use crate::record::{LeaverMarkV1, OperationV1, UndoAction, key};
 use crate::resolver::resolver_name::name_of;
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName, ResolverSpec, UserId};
@@ -38,14 +38,13 @@ impl Request for ApplyChanges {
             confirm(cx, self.as_of, &candidates)?.changes.iter().filter(|due| self.changes.contains(due))
         {
             let serial = &change.token.serial;
-            let mark = Key::LeaverMark(serial.clone());
+            let mark = key::LeaverMark(serial.clone());
             audit(cx, change);
             match change.step {
                 Step::Disable => {
                     revoke_inactive(cx, std::slice::from_ref(serial))?;
                     change_token(cx, serial, |token| token.active = false);
-                    cx.view
-                        .put(mark, Record::LeaverMark(LeaverMarkV1::Disabled(cx.facts.now, change.reason)));
+                    cx.view.put(mark, LeaverMarkV1::Disabled(cx.facts.now, change.reason));
                 }
                 Step::Remove => remove_token(cx, serial),
                 Step::Keep => cx.view.delete(mark),

@@ -11,7 +11,7 @@ use crate::decide::usage::last_access::precision_seconds;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin;
-use crate::record::{Key, LeaversRunV1, LeaversV1, PlanId, Record};
+use crate::record::{Key, LeaversRunV1, LeaversV1, PlanId, key};
 use crate::resolver::resolver_name::name_of;
 use crate::settings::Settings;
 use crate::settings::leavers::DAY_SECONDS;
@@ -28,7 +28,7 @@ fn update(cx: &mut Context<'_>, change: impl FnOnce(&mut LeaversV1)) {
     cx.view.read(&Key::Leavers);
     let mut job = job_state(cx.view.untracked_state());
     change(Arc::make_mut(&mut job));
-    cx.view.put(Key::Leavers, Record::Leavers(job));
+    cx.view.put(key::Leavers, job);
 }
 
 fn require_in_all_realms(cx: &mut Context<'_>, action: &str) -> Result<(), Stop> {

@@ -61,7 +61,7 @@ use crate::decide::usage::{last_access, lockout};
 use crate::decision::facts::Answer;
 use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
-use crate::record::{Key, Record, TokenV1, UsageV1};
+use crate::record::{TokenV1, UsageV1, key};
 use crate::time::UnixMillis;
 use crate::token::{
     AnsweredChallenge, Attempt, LoginModes, ResponseMode, TokenError, Verification, apply_resync_update,
@@ -261,7 +261,7 @@ impl<'a> TokenChecker<'a> {
         self.skip_reason = reason.reason().or(self.skip_reason);
         if reason.counts_as_failure() {
             lockout::record_failure(cx, self.login.auth.user, (serial, token), &mut usage)?;
-            cx.view.put(Key::Usage(serial.clone()), Record::Usage(usage));
+            cx.view.put(key::Usage(serial.clone()), usage);
         }
         Ok(())
     }

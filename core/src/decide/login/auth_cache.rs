@@ -20,14 +20,14 @@ use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::AUTH_CACHE;
 use crate::policy::value::{AuthCache, OtpPinMode};
-use crate::record::{CachedLoginV1, Key, Record, TokenV1};
+use crate::record::{CachedLoginV1, TokenV1, key};
 use crate::secret::SecretText;
 use crate::token::LoginModes;
 use crate::user::Serial;
 
 /// The cache slot for one combination of credential, user and client.
 pub(super) struct CacheSlot<'a> {
-    key: Key,
+    key: key::CachedLogin,
     rule: AuthCache,
     user: &'a KnownUser,
     source: &'a LoginSource,
@@ -62,7 +62,7 @@ impl<'a> CacheSlot<'a> {
         request.user.realm = Some(user.realm.to_string());
         let hash = cx.facts.keyring.fingerprint(fingerprint(&request, &caller).expose().as_bytes())?;
         Ok(Some(Self {
-            key: Key::CachedLogin(HEXLOWER.encode(&hash).into()),
+            key: key::CachedLogin(HEXLOWER.encode(&hash).into()),
             rule,
             user,
             source: &check.source,
@@ -88,7 +88,7 @@ impl<'a> CacheSlot<'a> {
 
     /// Returns the verdict if the login is cached and may be reused once more.
     fn try_reuse(&self, cx: &mut Context<'_>) -> Result<Option<Verdict>, Stop> {
-        let Some(Record::CachedLogin(login)) = cx.view.get(&self.key) else { return Ok(None) };
+        let Some(login) = cx.view.get(&self.key) else { return Ok(None) };
         let Some(token) = cx.view.token(&login.serial) else { return Ok(None) };
         let end = login.expires_at.min(login.accepted_at.plus_seconds(self.rule.seconds));
         let is_valid = cx.facts.now < end
@@ -103,7 +103,7 @@ impl<'a> CacheSlot<'a> {
             return Ok(None);
         }
         let repeated = CachedLoginV1 { repeats: login.repeats + 1, ..CachedLoginV1::clone(&login) };
-        cx.view.put(self.key.clone(), Record::CachedLogin(Arc::new(repeated)));
+        cx.view.put(self.key.clone(), repeated);
         cx.audit.success = true;
         append_audit_detail(cx, "repeated credential accepted by auth_cache");
         Ok(Some(Verdict::verified_by(UsedToken::record(cx, &login.serial, token.token_type))))
@@ -150,7 +150,7 @@ impl<'a> CacheSlot<'a> {
             expires_at: cx.facts.now.plus_seconds(self.rule.seconds),
             repeats: 0,
         };
-        cx.view.put(self.key, Record::CachedLogin(Arc::new(login)));
+        cx.view.put(self.key, login);
     }
 }
 

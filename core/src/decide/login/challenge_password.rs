@@ -2,8 +2,6 @@
 //!
 //! The login that opens it leaves a marker with a keyed hash of what the directory reports about the password.
 
-use std::sync::Arc;
-
 use super::verdict::Verdict;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
@@ -11,11 +9,11 @@ use crate::decide::challenge::forwarded;
 use crate::decide::stored::session_check::{ask_password_version, password_version};
 use crate::decision::Stop;
 use crate::decision::facts::{Answer, Question};
-use crate::record::{Key, Record, ReplyV1};
+use crate::record::{ReplyV1, key};
 
 /// The keys of real replies are hexadecimal, so no client can ask for this one.
-fn marker_key(transaction: &str) -> Key {
-    Key::Reply(format!("password of {}", forwarded::origin_id(transaction)).into())
+fn marker_key(transaction: &str) -> key::Reply {
+    key::Reply(format!("password of {}", forwarded::origin_id(transaction)).into())
 }
 
 /// Leaves the marker if the directory has accepted a password, and the verdict is a challenge, here or on another server.
@@ -31,14 +29,14 @@ pub(super) fn remember(cx: &mut Context<'_>, verdict: &Verdict) -> Result<(), St
     if let Some((owner, expires_at)) = forwarded::opening_account(cx, &transaction)
         && let Some(version) = password_version(cx, &owner)?
     {
-        cx.view.put(marker_key(&transaction), Record::Reply(Arc::new(ReplyV1::marker(version, expires_at))));
+        cx.view.put(marker_key(&transaction), ReplyV1::marker(version, expires_at));
     }
     Ok(())
 }
 
 /// Returns false if the transaction's password has changed, or an outage leaves that unknown. The audit row then says so.
 pub(super) fn still_holds(cx: &mut Context<'_>, transaction: &str) -> Result<bool, Stop> {
-    let Some(Record::Reply(marker)) = cx.view.get(&marker_key(transaction)) else { return Ok(true) };
+    let Some(marker) = cx.view.get(&marker_key(transaction)) else { return Ok(true) };
     let Some((owner, _)) = forwarded::opening_account(cx, transaction) else { return Ok(true) };
     let Some(current) = ask_password_version(cx, &owner)? else {
         cx.record_failure_reason(FailureReason::ResolverUnavailable);

@@ -21,7 +21,7 @@ use crate::decide::usage::{last_access, lockout};
 use crate::decision::facts::Question;
 use crate::decision::{Defect, Stop};
 use crate::policy::value::OtpPinMode;
-use crate::record::{Key, LearnedLoginsV1, Record, TokenType, TokenV1};
+use crate::record::{LearnedLoginsV1, TokenType, TokenV1, key};
 use crate::token::{Attempt, LoginModes, Proof, ResponseMode, Verification, forward, pw};
 use crate::user::Serial;
 
@@ -290,11 +290,9 @@ impl<'a> Learner<'a> {
 }
 
 fn count_login(cx: &mut Context<'_>, user: &KnownUser, outcome: Outcome) {
-    let key = Key::LearnedLogins(user.owner.key_text());
-    let (matched, unmatched, unchecked) = match cx.view.get(&key) {
-        Some(Record::LearnedLogins(logins)) => (logins.matched, logins.unmatched, logins.unchecked),
-        _ => (0, 0, 0),
-    };
+    let key = key::LearnedLogins(user.owner.key_text());
+    let (matched, unmatched, unchecked) =
+        cx.view.get(&key).map_or((0, 0, 0), |logins| (logins.matched, logins.unmatched, logins.unchecked));
     let is_rejected = matches!(outcome, Outcome::Rejected(_));
     let logins = LearnedLoginsV1 {
         user: format!("{}@{}", user.login, user.realm).into(),
@@ -304,5 +302,5 @@ fn count_login(cx: &mut Context<'_>, user: &KnownUser, outcome: Outcome) {
         is_latest_unmatched: is_rejected,
         expires_at: cx.facts.now.plus_seconds(STATISTICS_SECONDS),
     };
-    cx.view.put(key, Record::LearnedLogins(Arc::new(logins)));
+    cx.view.put(key, logins);
 }

@@ -24,7 +24,7 @@ use crate::decide::directory::user::{UserParams, identify_user};
 use crate::decision::facts::{Question, held_reservation};
 use crate::decision::reservation::Reservation;
 use crate::decision::{Effect, Refusal, Stop};
-use crate::record::{ChallengeAttributeV1, IssuedChallengeV1, Key, Record, ReplyV1, TokenType};
+use crate::record::{ChallengeAttributeV1, IssuedChallengeV1, Key, ReplyV1, TokenType, key};
 use crate::secret::SecretText;
 use crate::token::Attribute;
 use crate::user::{Serial, TransactionId};
@@ -112,8 +112,8 @@ pub(super) fn with_idempotency(
     // Requests with different Calling-Station-Ids are separate logins, even if the RADIUS client and key match.
     let station = check.source.calling_station.as_ref();
     let reply_id = reply_id(&cx.login.scoped(&cx.facts.caller.client), key, station);
-    let key = Key::Reply(reply_id.clone());
-    if let Some(Record::Reply(stored)) = cx.view.get(&key)
+    let key = key::Reply(reply_id.clone());
+    if let Some(stored) = cx.view.get(&key)
         && stored.expires_at > cx.facts.now
     {
         if !cx.facts.keyring.verify_pin(&stored.request, fingerprint(check, kind).expose())? {
@@ -144,7 +144,7 @@ pub(super) fn with_idempotency(
     if outcome.user.is_some()
         && let Some(reply) = to_record(&outcome.verdict, names, request, expires_at)
     {
-        cx.view.put(key, Record::Reply(Arc::new(reply)));
+        cx.view.put(key, reply);
     }
     Ok(outcome)
 }

@@ -22,7 +22,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
 use crate::policy::value::{ActionValue, OtpPinMode, words};
-use crate::record::{ChallengeV1, EntryPoint, IndexKey, Key, Record, RevocationV1, TokenType};
+use crate::record::{ChallengeV1, EntryPoint, IndexKey, Key, RevocationV1, TokenType, key};
 use crate::secret::{SealError, SecretText, constant_time_eq};
 use crate::text::base64url;
 use crate::time::UnixMillis;
@@ -30,7 +30,6 @@ use crate::token::AnsweredChallenge;
 use crate::token::challenge::capitalize;
 use crate::token::fido2::{Assertion, Fido2Challenge, PASSWORDLESS_VERIFICATION, passkey_domain};
 use crate::user::{RealmName, Serial, TransactionId};
-use std::sync::Arc;
 
 /// `validate/initialize`: issues a challenge that any passkey can answer.
 #[derive(Clone, Debug, Default)]
@@ -76,7 +75,7 @@ const REVOCATION_SECONDS: u64 = 86_400;
 /// Ends all challenges issued so far. For a restored state, which does not know which of them have been answered.
 pub(crate) fn revoke_challenges(cx: &mut Context<'_>) {
     let revocation = RevocationV1 { expires_at: cx.facts.now.plus_seconds(REVOCATION_SECONDS) };
-    cx.view.put(Key::Revocation(REVOCATION_NAME.into()), Record::Revocation(revocation));
+    cx.view.put(key::Revocation(REVOCATION_NAME.into()), revocation);
 }
 
 /// A stateless passkey challenge, authenticated by a MAC.
@@ -118,9 +117,9 @@ impl Ticket {
     }
 
     fn is_revoked(&self, cx: &Context<'_>) -> bool {
-        let stored = cx.view.untracked_state().stored(&Key::Revocation(REVOCATION_NAME.into()));
-        let Some(Record::Revocation(revocation)) = stored else { return false };
-        self.issued_at.plus_seconds(REVOCATION_SECONDS) < revocation.expires_at
+        let stored = cx.view.untracked_state().stored(&key::Revocation(REVOCATION_NAME.into()));
+        stored
+            .is_some_and(|revocation| self.issued_at.plus_seconds(REVOCATION_SECONDS) < revocation.expires_at)
     }
 
     /// Returns the id under which the ticket is recorded as used.
@@ -385,7 +384,7 @@ fn mark_used(cx: &mut Context<'_>, ticket: &Ticket, serial: &Serial) {
         received: true,
         valid: true,
     };
-    cx.view.put(Key::Challenge(ticket.id()), Record::Challenge(Arc::new(record)));
+    cx.view.put(key::Challenge(ticket.id()), record);
 }
 
 /// `/.well-known/webauthn`: lists the origins on other domains where browsers may use the passkeys.

@@ -2,18 +2,16 @@
 //!
 //! A poll must leave the confirmation for the final check. The first poll that sees it therefore stores a marker.
 
-use std::sync::Arc;
-
 use crate::context::Context;
 use crate::decide::challenge;
 use crate::decision::Stop;
-use crate::record::{Key, Record, ReplyV1, TokenType};
+use crate::record::{ReplyV1, TokenType, key};
 use crate::token::PhoneStatus;
 use crate::user::TransactionId;
 
 /// The keys of real replies are hexadecimal, so no client can ask for this one.
-fn marker_key(id: &TransactionId) -> Key {
-    Key::Reply(format!("polled {id}").into())
+fn marker_key(id: &TransactionId) -> key::Reply {
+    key::Reply(format!("polled {id}").into())
 }
 
 pub(super) fn was_reported(cx: &mut Context<'_>, id: &TransactionId) -> bool {
@@ -28,7 +26,6 @@ pub(super) fn report(cx: &mut Context<'_>, id: &TransactionId) -> Result<bool, S
         return Ok(false);
     }
     let request = cx.facts.keyring.hash_pin(id.as_str(), cx.random.bytes())?;
-    let marker = ReplyV1::marker(request, found.record.expires_at);
-    cx.view.put(marker_key(id), Record::Reply(Arc::new(marker)));
+    cx.view.put(marker_key(id), ReplyV1::marker(request, found.record.expires_at));
     Ok(true)
 }

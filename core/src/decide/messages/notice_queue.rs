@@ -4,7 +4,6 @@
 //! the result ([`FinishNotices`]). The outbox is not used, because it drops undeliverable messages and carries OTPs.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use tessera_texts::text;
@@ -15,7 +14,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decision::{Refusal, Stop};
 use crate::message::{OutgoingMessage, Urgency};
-use crate::record::{IndexKey, Key, NoticeV1, Record};
+use crate::record::{IndexKey, NoticeV1, key};
 use crate::resolver::resolver_name::name_of;
 use crate::state::StateRead;
 use crate::time::UnixMillis;
@@ -47,8 +46,8 @@ impl Priority {
         }
     }
 
-    fn key(self, due_at: UnixMillis, id: u64) -> Key {
-        Key::Notice(format!("{}{:016x}{id:016x}", self as u8, due_at.0).into())
+    fn key(self, due_at: UnixMillis, id: u64) -> key::Notice {
+        key::Notice(format!("{}{:016x}{id:016x}", self as u8, due_at.0).into())
     }
 }
 
@@ -67,7 +66,7 @@ pub(crate) fn push(cx: &mut Context<'_>, notices: Vec<NoticeV1>, priority: Prior
 /// Writes under a new key and reads nothing, so that a bulk change never conflicts with the mailer.
 fn store(cx: &mut Context<'_>, notice: Arc<NoticeV1>, priority: Priority, due_at: UnixMillis) {
     let key = priority.key(due_at, u64::from_be_bytes(cx.random.bytes()));
-    cx.view.put(key, Record::Notice(notice));
+    cx.view.put(key, notice);
 }
 
 #[must_use]
@@ -76,7 +75,7 @@ pub fn queue_len(state: &dyn StateRead) -> usize {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NoticeId(Key, Priority);
+pub struct NoticeId(key::Notice, Priority);
 
 impl NoticeId {
     #[must_use]
@@ -88,18 +87,13 @@ impl NoticeId {
 /// Returns the next batch of notices that are due, most urgent first.
 #[must_use]
 pub fn due_notices(state: &dyn StateRead, now: UnixMillis) -> Vec<NoticeId> {
-    let mut due = Vec::new();
-    for priority in [Priority::OwnChange, Priority::SingleChange, Priority::Bulk] {
-        let last = priority.key(now, u64::MAX);
-        state.scan(&priority.key(UnixMillis(0), 0), &mut |key, _| {
-            if *key > last || due.len() >= BATCH_SIZE_MAX {
-                return ControlFlow::Break(());
-            }
-            due.push(NoticeId(key.clone(), priority));
-            ControlFlow::Continue(())
+    let due =
+        [Priority::OwnChange, Priority::SingleChange, Priority::Bulk].into_iter().flat_map(|priority| {
+            let last = priority.key(now, u64::MAX);
+            let queued = state.records(priority.key(UnixMillis(0), 0));
+            queued.map_while(move |(key, _)| (key <= last).then_some(NoticeId(key, priority)))
         });
-    }
-    due
+    due.take(BATCH_SIZE_MAX).collect()
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -129,7 +123,7 @@ impl Request for PrepareNotices {
         let mut emails_left = cx.view.configuration().settings.notices_per_minute().div_ceil(60);
         let (mut batch, mut unavailable) = (Vec::new(), BTreeSet::new());
         for id in due_notices(state, cx.facts.now) {
-            let Some(Record::Notice(notice)) = state.stored(&id.0) else { continue };
+            let Some(notice) = state.stored(&id.0) else { continue };
             let email = match prepare(cx, &notice, &mut unavailable) {
                 Err(Stop::Refuse(refusal)) => Err(NoticeResult::Deferred(refusal.to_string())),
                 email => email?.ok_or(NoticeResult::Skipped),
@@ -188,7 +182,7 @@ impl Request for FinishNotices {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let now = cx.facts.now;
         for (NoticeId(key, priority), result) in &self.0 {
-            let Some(Record::Notice(notice)) = cx.view.get(key) else { continue };
+            let Some(notice) = cx.view.get(key) else { continue };
             cx.view.delete(key.clone());
             let age = now.seconds().saturating_sub(notice.changed_at.seconds());
             // Waiting as long as the notice is old doubles the delay with each attempt.

@@ -7,9 +7,8 @@
 
 use tessera_texts::text;
 
-use crate::record::{ChallengeV1, Channel, IndexKey, Key, MessageV1, Record, TokenV1};
+use crate::record::{ChallengeV1, Channel, IndexKey, Key, MessageV1, TokenV1, TypedKey, key};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use super::compose::{NOT_SENT, Recipient, address, token_providers};
 use crate::audit::AuditRowV1;
@@ -117,7 +116,7 @@ pub(crate) fn enqueue(
         },
         expires_at: now.plus_seconds(MESSAGE_TTL_SECONDS),
     };
-    cx.view.put(Key::Message(id.clone()), Record::Message(Arc::new(message)));
+    cx.view.put(key::Message(id.clone()), message);
     if mode == DeliveryMode::BeforeReply {
         let outgoing = prepared.into_outgoing(cx, id);
         cx.effects.push(Effect::Deliver(Box::new(outgoing)));
@@ -171,7 +170,7 @@ pub(crate) fn send_pin_email(
         claimed_until,
         expires_at: claimed_until.plus_seconds(MESSAGE_TTL_SECONDS),
     };
-    cx.view.put(Key::Message(id), Record::Message(Arc::new(message)));
+    cx.view.put(key::Message(id), message);
     Ok(())
 }
 
@@ -196,12 +195,12 @@ impl Request for FinishDelivery {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let key = Key::Message(self.id.clone());
-        let Some(Record::Message(message)) = cx.view.get(&key) else { return Ok(()) };
+        let key = key::Message(self.id.clone());
+        let Some(message) = cx.view.get(&key) else { return Ok(()) };
         cx.view.delete(key);
         if let (false, Some(challenge)) = (self.sent, &message.challenge) {
-            let key = Key::Challenge(challenge.clone());
-            if let Some(Record::Challenge(record)) = cx.view.get(&key) {
+            let key = key::Challenge(challenge.clone());
+            if let Some(record) = cx.view.get(&key) {
                 let row = delivery_failure_row(cx, &record.serial);
                 cx.rows.push(row);
                 roll_back(cx, &record, message.channel);
@@ -221,10 +220,10 @@ fn roll_back(cx: &mut Context<'_>, challenge: &ChallengeV1, channel: Channel) {
     let Some(token) = cx.view.token(&challenge.serial) else { return };
     let kind = if channel == Channel::Push { QuotaKind::Prompt } else { QuotaKind::Message };
     Quota::for_token(&challenge.serial, &token).refund(cx, kind);
-    for key in cx.view.index(&IndexKey::ChallengesOfToken(challenge.serial.clone())) {
-        if let Some(Record::Challenge(other)) = cx.view.get(&key)
-            && challenge.is_copy_of(&other)
-        {
+    for (key, other) in
+        cx.view.members::<key::Challenge>(&IndexKey::ChallengesOfToken(challenge.serial.clone()))
+    {
+        if challenge.is_copy_of(&other) {
             cx.view.delete(key);
         }
     }
@@ -256,8 +255,8 @@ impl Request for ClaimMessage {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let key = Key::Message(self.id.clone());
-        let Some(Record::Message(message)) = cx.view.get(&key) else { return Ok(None) };
+        let key = key::Message(self.id.clone());
+        let Some(message) = cx.view.get(&key) else { return Ok(None) };
         if cx.facts.now < message.claimed_until {
             return Ok(None);
         }
@@ -276,7 +275,7 @@ impl Request for ClaimMessage {
         let providers = existing_providers(cx, message.channel, &message.providers);
         let claimed =
             MessageV1 { claimed_until: cx.facts.now.plus_seconds(CLAIM_TTL_SECONDS), ..(*message).clone() };
-        cx.view.put(key, Record::Message(Arc::new(claimed)));
+        cx.view.put(key, claimed);
         Ok(Some(Box::new(OutgoingMessage {
             id: self.id.clone(),
             channel: message.channel,
@@ -296,12 +295,8 @@ pub fn unclaimed_messages(
         return Vec::new();
     }
     let (_, keys) = state.index(&IndexKey::Outbox);
-    let is_free = |key: &Key| match state.stored(key) {
-        Some(Record::Message(message)) => message.claimed_until <= now,
-        Some(_) | None => false,
-    };
-    let free = keys.into_iter().filter(is_free);
-    free.filter_map(|key| if let Key::Message(id) = key { Some(id) } else { None }).collect()
+    let is_free = |key: &key::Message| state.stored(key).is_some_and(|message| message.claimed_until <= now);
+    keys.iter().filter_map(key::Message::from_key).filter(is_free).map(|key| key.0).collect()
 }
 
 /// The input for issuing a challenge to one token.

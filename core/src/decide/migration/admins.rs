@@ -1,7 +1,5 @@
 //! `migration/admins`: creates local administrators with their old password hashes.
 
-use std::sync::Arc;
-
 use serde::Deserialize;
 
 use super::access::require_owner;
@@ -13,7 +11,7 @@ use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::validate_admin_login;
 use crate::decide::users::realm::SetRealm;
 use crate::decision::{Refusal, Stop};
-use crate::record::{AdminV1, Key, MigratedItemV1, Record};
+use crate::record::{AdminV1, Key, MigratedItemV1, key};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::Purpose;
 
@@ -58,11 +56,11 @@ fn migrate(cx: &mut Context<'_>, admin: &SourceAdmin) -> Result<Outcome, Stop> {
     }
     let (keyring, hash) = (cx.facts.keyring, admin.password.to_stored());
     let hash = hash.expose().as_bytes();
-    let (admin_key, baseline_key) = (Key::Admin(login.into()), Key::MigratedAdmin(login.into()));
+    let (admin_key, baseline_key) = (key::Admin(login.into()), key::MigratedAdmin(login.into()));
     let outcome = match (cx.view.get(&admin_key), cx.view.get(&baseline_key)) {
         (None, None) => Outcome::Created,
         (None, Some(_)) => Outcome::DeletedInTessera,
-        (Some(Record::Admin(stored)), Some(Record::MigratedItem(baseline))) => {
+        (Some(stored), Some(baseline)) => {
             let stored = keyring.open(Purpose::Administrator, login, &stored.password)?;
             if fingerprint(keyring, baseline.key, login, hash)? == baseline.source {
                 Outcome::Unchanged
@@ -78,8 +76,8 @@ fn migrate(cx: &mut Context<'_>, admin: &SourceAdmin) -> Result<Outcome, Stop> {
         let key = keyring.active();
         let source = fingerprint(keyring, key, login, hash)?;
         let password = cx.seal(Purpose::Administrator, login, hash)?;
-        cx.view.put(admin_key, Record::Admin(Arc::new(AdminV1 { password })));
-        cx.view.put(baseline_key, Record::MigratedItem(MigratedItemV1 { key, source, stored: source }));
+        cx.view.put(admin_key, AdminV1 { password });
+        cx.view.put(baseline_key, MigratedItemV1 { key, source, stored: source });
         let (user, realm, info) = (login.into(), ADMIN_REALM.into(), outcome.name().into());
         cx.rows.push(AuditRowV1 { success: true, user, realm, info, ..AuditRowV1::default() });
     }

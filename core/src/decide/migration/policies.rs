@@ -15,7 +15,7 @@ use crate::decide::stored::settings::mark_modified;
 use crate::decide::system::policy::{PolicyWriter, rename_legacy_actions};
 use crate::decision::{Refusal, Stop};
 use crate::policy::forward_server::{SEAL_CONTEXT, replace_sealed};
-use crate::record::{Fingerprint, Key, MigratedItemV1, PolicyV1, Record};
+use crate::record::{Fingerprint, MigratedItemV1, PolicyV1, key};
 use crate::secret::{KeyId, Keyring, Purpose, SealError, Sealed};
 
 #[derive(Clone, Deserialize)]
@@ -88,13 +88,13 @@ impl Request for MigratePolicies {
 
 fn migrate(cx: &mut Context<'_>, writer: &mut PolicyWriter, policy: &SourcePolicy) -> Result<Outcome, Stop> {
     let (keyring, name, record) = (cx.facts.keyring, policy.name.as_str(), policy.record());
-    let baseline_key = Key::MigratedPolicy(name.into());
+    let baseline_key = key::MigratedPolicy(name.into());
     let key = keyring.active();
     let before = stored_fingerprint(cx, key, name)?;
     let outcome = match (before, cx.view.get(&baseline_key)) {
         (None, None) => Outcome::Created,
         (None, Some(_)) => return Ok(Outcome::DeletedInTessera),
-        (Some(_), Some(Record::MigratedItem(baseline))) => {
+        (Some(_), Some(baseline)) => {
             if stored_fingerprint(cx, baseline.key, name)? != Some(baseline.stored) {
                 return Ok(Outcome::ChangedInTessera);
             }
@@ -116,7 +116,7 @@ fn migrate(cx: &mut Context<'_>, writer: &mut PolicyWriter, policy: &SourcePolic
         let problem = "a different policy in Tessera already has this name; rename or delete it";
         return Err(Refusal::Conflict(problem.into()).into());
     }
-    cx.view.put(baseline_key, Record::MigratedItem(MigratedItemV1 { key, source, stored }));
+    cx.view.put(baseline_key, MigratedItemV1 { key, source, stored });
     cx.rows.push(AuditRowV1 { success: true, info, ..AuditRowV1::default() });
     Ok(outcome)
 }
@@ -139,7 +139,7 @@ fn stored_fingerprint(
     key: KeyId,
     name: &str,
 ) -> Result<Option<Fingerprint>, SealError> {
-    let Some(Record::Policy(policy)) = cx.view.get(&Key::Policy(name.into())) else { return Ok(None) };
+    let Some(policy) = cx.view.get(&key::Policy(name.into())) else { return Ok(None) };
     policy_fingerprint(cx.facts.keyring, key, name, &policy).map(Some)
 }
 

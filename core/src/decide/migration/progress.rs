@@ -1,7 +1,6 @@
 //! `migration/status` and `migration/changes`: report what has happened since the migration.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use super::access::require_owner;
 use super::fields::{Field, FieldReader};
@@ -9,7 +8,7 @@ use crate::algo::foreign_hash::ForeignHash;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::decision::facts::LongList;
-use crate::record::{Key, LearnedLoginsV1, Pin, Record, TokenType, token_info};
+use crate::record::{Key, LearnedLoginsV1, Pin, TokenType, key, token_info};
 use crate::secret::Purpose;
 use crate::token::{pw, tan};
 use crate::user::Serial;
@@ -59,30 +58,18 @@ impl Request for GetStatus {
         require_owner(cx)?;
         cx.acquire_permit(LongList::Tokens, None)?;
         let (state, keyring, mut status) = (cx.view.untracked_state(), cx.facts.keyring, Status::default());
-        state.scan(&Key::Token("".into()), &mut |key, slot| {
-            let (Key::Token(serial), Record::Token(token)) = (key, &slot.record) else {
-                return ControlFlow::Break(());
-            };
+        for (key::Token(serial), token) in state.records(key::Token("".into())) {
             let is_foreign =
-                matches!(token.pin, Pin::Foreign(_)) || pw::foreign_hash(keyring, serial, token).is_some();
+                matches!(token.pin, Pin::Foreign(_)) || pw::foreign_hash(keyring, &serial, &token).is_some();
             status.foreign_pins += u64::from(is_foreign);
-            status.tokens += u64::from(state.record(&Key::MigratedToken(serial.clone())).is_some());
-            ControlFlow::Continue(())
-        });
-        state.scan(&Key::Admin("".into()), &mut |key, slot| {
-            let (Key::Admin(login), Record::Admin(admin)) = (key, &slot.record) else {
-                return ControlFlow::Break(());
-            };
+            status.tokens += u64::from(state.record(&Key::MigratedToken(serial)).is_some());
+        }
+        for (key::Admin(login), admin) in state.records(key::Admin("".into())) {
             let hash = keyring.open(Purpose::Administrator, login.as_str(), &admin.password);
             status.foreign_admin_passwords +=
                 u64::from(hash.is_ok_and(|hash| ForeignHash::from_stored(&hash).is_some()));
-            ControlFlow::Continue(())
-        });
-        state.scan(&Key::LearnedLogins("".into()), &mut |_, slot| {
-            let Record::LearnedLogins(logins) = &slot.record else { return ControlFlow::Break(()) };
-            status.add_user(logins);
-            ControlFlow::Continue(())
-        });
+        }
+        state.records(key::LearnedLogins("".into())).for_each(|(_, logins)| status.add_user(&logins));
         cx.audit.success = true;
         Ok(status)
     }
@@ -119,20 +106,10 @@ impl Request for ListChanges {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<TokenChange>, Stop> {
         require_owner(cx)?;
         cx.acquire_permit(LongList::Tokens, None)?;
-        let mut serials = BTreeSet::new();
-        for start in [Key::Token(self.after.clone()), Key::MigratedToken(self.after.clone())] {
-            let mut visited = 0;
-            cx.view.untracked_state().scan(&start, &mut |key, _| {
-                let ((Key::Token(_), Key::Token(serial))
-                | (Key::MigratedToken(_), Key::MigratedToken(serial))) = (&start, key)
-                else {
-                    return ControlFlow::Break(());
-                };
-                serials.insert(serial.clone());
-                visited += 1;
-                if visited > PAGE_LEN { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-            });
-        }
+        let state = cx.view.untracked_state();
+        let tokens = state.records(key::Token(self.after.clone())).map(|(key, _)| key.0);
+        let migrated = state.records(key::MigratedToken(self.after.clone())).map(|(key, _)| key.0);
+        let mut serials = BTreeSet::from_iter(tokens.take(PAGE_LEN + 1).chain(migrated.take(PAGE_LEN + 1)));
         serials.remove(&self.after);
         cx.audit.success = true;
         serials.into_iter().take(PAGE_LEN).map(|serial| token_change(cx, serial)).collect()
@@ -141,9 +118,9 @@ impl Request for ListChanges {
 
 fn token_change(cx: &Context<'_>, serial: Serial) -> Result<TokenChange, Stop> {
     let state = cx.view.untracked_state();
-    let (token, baseline) = (state.stored_token(&serial), state.stored(&Key::MigratedToken(serial.clone())));
+    let (token, baseline) = (state.stored_token(&serial), state.stored(&key::MigratedToken(serial.clone())));
     let changed = match (&token, &baseline) {
-        (Some(token), Some(Record::MigratedToken(baseline))) => {
+        (Some(token), Some(baseline)) => {
             FieldReader { keyring: cx.facts.keyring, serial: &serial }.local_changes(baseline, token)?
         }
         _ => Vec::new(),

@@ -12,7 +12,7 @@ use crate::audit::AuditRowV1;
 use crate::context::{Context, CounterRule, Request};
 use crate::decide::otp_key::is_same_seed;
 use crate::decision::{Refusal, Stop};
-use crate::record::{Key, MigratedTokenV1, Record, TokenType, TokenV1, UsageV1};
+use crate::record::{MigratedTokenV1, TokenType, TokenV1, UsageV1, key};
 use crate::secret::{SecretText, constant_time_eq};
 use crate::token::{seed_text, tan};
 use crate::user::Serial;
@@ -199,14 +199,11 @@ pub(super) fn was_deleted(cx: &mut Context<'_>, serial: &Serial) -> bool {
 }
 
 fn find_baseline(cx: &mut Context<'_>, serial: &Serial) -> Option<Arc<MigratedTokenV1>> {
-    match cx.view.get(&Key::MigratedToken(serial.clone())) {
-        Some(Record::MigratedToken(baseline)) => Some(baseline),
-        _ => None,
-    }
+    cx.view.get(&key::MigratedToken(serial.clone()))
 }
 
 fn put_baseline(cx: &mut Context<'_>, serial: &Serial, baseline: MigratedTokenV1) {
-    cx.view.put(Key::MigratedToken(serial.clone()), Record::MigratedToken(Arc::new(baseline)));
+    cx.view.put(key::MigratedToken(serial.clone()), baseline);
 }
 
 fn store(cx: &mut Context<'_>, source: &SourceToken, converted: ConvertedToken) -> Result<(), Stop> {

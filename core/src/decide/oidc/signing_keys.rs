@@ -12,7 +12,7 @@ use crate::context::{Context, Request};
 use crate::decide::rights::require_all_rights;
 use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, SigningAlgorithm, SigningKeyV1};
+use crate::record::{SigningAlgorithm, SigningKeyV1, key};
 use crate::secret::Purpose;
 use crate::state::StateRead;
 use crate::text::base64url;
@@ -49,15 +49,11 @@ pub struct KeySchedule {
 impl SigningKeys {
     #[must_use]
     pub fn of(state: &dyn StateRead) -> Self {
-        Self::from_record(state.stored(&Key::SigningKeys))
+        Self(state.stored(&key::SigningKeys).unwrap_or_default())
     }
 
     fn read(cx: &mut Context<'_>) -> Self {
-        Self::from_record(cx.view.get(&Key::SigningKeys))
-    }
-
-    fn from_record(record: Option<Record>) -> Self {
-        if let Some(Record::SigningKeys(keys)) = record { Self(keys) } else { Self::default() }
+        Self(cx.view.get(&key::SigningKeys).unwrap_or_default())
     }
 
     #[must_use]
@@ -140,7 +136,7 @@ impl SigningKeys {
             cx.note(&format!("removed {} key {}", key.algorithm.name(), key.id));
         }
         let keys: Arc<[SigningKeyV1]> = keys.into();
-        cx.view.put(Key::SigningKeys, Record::SigningKeys(Arc::clone(&keys)));
+        cx.view.put(key::SigningKeys, Arc::clone(&keys));
         cx.audit.success = true;
         Ok(Self(keys))
     }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use zeroize::Zeroizing;
 
 use crate::context::Context;
-use crate::record::{Key, PasswordHintV1, PasswordTag, Record};
+use crate::record::{PasswordHintV1, PasswordTag, key};
 use crate::secret::{Keyring, SealError};
 use crate::time::UnixMillis;
 use crate::user::Owner;
@@ -32,10 +32,11 @@ pub(super) struct Hints<'a> {
 impl<'a> Hints<'a> {
     pub(super) fn load(cx: &mut Context<'a>, owner: &Owner) -> Self {
         let (owner, now) = (owner.key_text(), cx.facts.now);
-        let stored = match cx.view.get(&Key::PasswordHint(owner.clone())) {
-            Some(Record::PasswordHint(stored)) if now < stored.expires_at => stored,
-            _ => Arc::default(),
-        };
+        let stored = cx
+            .view
+            .get(&key::PasswordHint(owner.clone()))
+            .filter(|stored| now < stored.expires_at)
+            .unwrap_or_default();
         let current = PasswordHintV1::clone(&stored);
         let mut hints = Self { owner, keyring: cx.facts.keyring, now, stored, current };
         if hints.current.attempts_expire_at.is_some_and(|end| end <= now) {
@@ -47,7 +48,7 @@ impl<'a> Hints<'a> {
     /// Writes the record if it has changed. A typical login changes nothing.
     pub(super) fn store(self, cx: &mut Context<'_>) {
         if self.current != *self.stored {
-            cx.view.put(Key::PasswordHint(self.owner), Record::PasswordHint(Arc::new(self.current)));
+            cx.view.put(key::PasswordHint(self.owner), self.current);
         }
     }
 

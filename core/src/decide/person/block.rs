@@ -4,7 +4,6 @@
 //! rejected, but needs a second factor, because they may be the same person. Nothing that is done to that holder passes
 //! the block to them, or lifts it for its login.
 
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::accounts::{Match, Person, SET_ASIDE};
@@ -12,14 +11,13 @@ use crate::context::Context;
 use crate::decide::directory::known_logins::{accounts_named, has_changed_hands};
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Stop;
-use crate::record::{BlockV1, BlocksV1, Key, Record};
+use crate::record::{BlockV1, BlocksV1, Key, Record, key};
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 pub(crate) fn stored(cx: &mut Context<'_>, account: &Owner) -> Option<Arc<BlocksV1>> {
     // The cluster's first block may be one of this request.
     let has_any = cx.view.configuration().has_suspensions || cx.view.peek(&Key::Suspensions).is_some();
-    let record = has_any.then(|| cx.view.peek(&Key::Blocks(account.key_text())))??;
-    if let Record::Blocks(blocks) = record { Some(blocks) } else { None }
+    has_any.then(|| cx.view.peek(&key::Blocks(account.key_text())))?
 }
 
 /// Returns the account's block in this realm, or in any realm.
@@ -70,10 +68,10 @@ pub(crate) fn blocked_accounts(cx: &mut Context<'_>, user: &KnownUser) -> Result
 }
 
 pub(crate) fn store(cx: &mut Context<'_>, blocks: BlocksV1) {
-    let key = Key::Blocks(blocks.owner.key_text());
+    let key = key::Blocks(blocks.owner.key_text());
     match blocks.realms.is_empty() {
         true => cx.view.delete(key),
-        false => cx.view.put(key, Record::Blocks(Arc::new(blocks))),
+        false => cx.view.put(key, blocks),
     }
     cx.view.put(Key::Suspensions, Record::Increment);
 }
@@ -103,13 +101,10 @@ pub(crate) fn move_accounts(
     from: &ResolverSpec,
     new_account: impl Fn(&Owner) -> Option<Owner>,
 ) {
-    let mut moving = Vec::new();
-    let first = Key::Blocks(Owner { resolver: from.clone(), user_id: "".into() }.key_text());
-    cx.view.untracked_state().scan(&first, &mut |_, slot| {
-        let Record::Blocks(blocks) = &slot.record else { return ControlFlow::Break(()) };
-        moving.extend(new_account(&blocks.owner).map(|account| (blocks.clone(), account)));
-        ControlFlow::Continue(())
-    });
+    let first = key::Blocks(Owner { resolver: from.clone(), user_id: "".into() }.key_text());
+    let all = cx.view.untracked_state().records(first);
+    let mut moving: Vec<_> =
+        all.filter_map(|(_, blocks)| new_account(&blocks.owner).map(|account| (blocks, account))).collect();
     // Clear all first, because one user's new ID can be another's old one.
     for (blocks, _) in &mut moving {
         // The request may have recorded a new login.

@@ -12,7 +12,7 @@ use crate::decide::directory::known_logins::record_token_login;
 use crate::decide::directory::known_logins::{accounts_named, has_changed_hands, recorded_login};
 use crate::decide::directory::subject::{self, hash_name};
 use crate::decide::directory::user::realms_of;
-use crate::record::{DepartureV1, IndexKey, Key, Recognition, Record};
+use crate::record::{DepartureV1, IndexKey, Key, Recognition, Record, key};
 use crate::state::{StateRead, serials};
 use crate::user::{Owner, RealmName, Serial, UserEntry};
 
@@ -25,8 +25,7 @@ pub struct Suspension {
 }
 
 pub(crate) fn stored(state: &dyn StateRead, serial: &Serial) -> Option<Arc<DepartureV1>> {
-    let record = state.stored(&Key::Departure(serial.clone()))?;
-    if let Record::Departure(departure) = record { Some(departure) } else { None }
+    state.stored(&key::Departure(serial.clone()))
 }
 
 /// Records a confirmed departure, and returns the number of tokens that it suspends. `last` is the account's last entry, if
@@ -56,7 +55,7 @@ pub(crate) fn record(cx: &mut Context<'_>, owner: &Owner, last: Option<&UserEntr
 
 fn suspend(cx: &mut Context<'_>, serial: Serial, login: Box<str>, recognized_by: Recognition) {
     let departure = DepartureV1 { at: cx.facts.now, login, recognized_by };
-    cx.view.put(Key::Departure(serial), Record::Departure(Arc::new(departure)));
+    cx.view.put(key::Departure(serial), departure);
     cx.view.put(Key::Suspensions, Record::Increment);
 }
 
@@ -93,7 +92,7 @@ fn other_login(cx: &Context<'_>, serial: &Serial, holder: &UserEntry) -> Option<
     // A record that expires is that of a previous owner.
     let record = cx.view.stored_trust(serial).filter(|record| record.expires_at.is_none())?;
     let login = record.login.as_deref().filter(|login| !holder.has_login(login))?;
-    let token = cx.view.peek(&Key::Token(serial.clone()))?.into_token()?;
+    let token = cx.view.peek(&key::Token(serial.clone()))?;
     has_changed_hands(cx, token.owner.as_ref()?, login, holder).then(|| login.into())
 }
 

@@ -15,15 +15,12 @@ use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::authentication::FORWARD_ON_NO_TOKEN;
-use crate::record::{Key, Record, RequiredFactorV1, TokenV1};
+use crate::record::{Key, Record, RequiredFactorV1, TokenV1, key};
 use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 pub(crate) fn read(cx: &mut Context<'_>, owner: &Owner) -> RequiredFactorV1 {
-    match cx.view.get(&Key::RequiredFactor(owner.key_text())) {
-        Some(Record::RequiredFactor(required)) => Arc::unwrap_or_clone(required),
-        _ => empty(owner),
-    }
+    cx.view.get(&key::RequiredFactor(owner.key_text())).map_or_else(|| empty(owner), Arc::unwrap_or_clone)
 }
 
 fn empty(owner: &Owner) -> RequiredFactorV1 {
@@ -61,7 +58,7 @@ pub(crate) fn store(cx: &mut Context<'_>, mut required: RequiredFactorV1, login:
     if !login.is_empty() {
         required.login = login.to_lowercase().into();
     }
-    cx.view.put(Key::RequiredFactor(required.owner.key_text()), Record::RequiredFactor(Arc::new(required)));
+    cx.view.put(key::RequiredFactor(required.owner.key_text()), required);
 }
 
 /// Records that a user has had a second factor, without requiring one.

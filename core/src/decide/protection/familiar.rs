@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::context::Context;
 use crate::context::login_origin::Familiarity;
 use crate::decide::person::factor::stored_factors;
-use crate::record::{FamiliarNetworksV1, Key, LoginNetwork, Record, TokenType, TokenV1};
+use crate::record::{FamiliarNetworksV1, LoginNetwork, TokenType, TokenV1, key};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::Owner;
@@ -16,13 +16,12 @@ const LIFETIME_SECONDS: u64 = 90 * 86_400;
 /// A network's expiry is extended at most this often, so that an ordinary login writes nothing here.
 const RENEWAL_SECONDS: u64 = 7 * 86_400;
 
-fn key(owner: &Owner) -> Key {
-    Key::FamiliarNetworks(owner.key_text())
+fn key(owner: &Owner) -> key::FamiliarNetworks {
+    key::FamiliarNetworks(owner.key_text())
 }
 
-fn unexpired(record: Option<Record>, now: UnixMillis) -> Vec<(LoginNetwork, UnixMillis)> {
-    let Some(Record::FamiliarNetworks(stored)) = record else { return Vec::new() };
-    let mut networks = Arc::unwrap_or_clone(stored).networks;
+fn unexpired(stored: Option<Arc<FamiliarNetworksV1>>, now: UnixMillis) -> Vec<(LoginNetwork, UnixMillis)> {
+    let mut networks = stored.map(|stored| Arc::unwrap_or_clone(stored).networks).unwrap_or_default();
     networks.retain(|(_, expiry)| now < *expiry);
     networks
 }
@@ -79,6 +78,6 @@ pub(super) fn learn(cx: &mut Context<'_>) -> Option<(Owner, LoginNetwork)> {
     networks.retain(|(known, _)| *known != network);
     networks.push((network.clone(), cx.facts.now.plus_seconds(LIFETIME_SECONDS)));
     networks.drain(..networks.len().saturating_sub(NETWORKS_MAX));
-    cx.view.put(key(owner), Record::FamiliarNetworks(Arc::new(FamiliarNetworksV1 { networks })));
+    cx.view.put(key(owner), FamiliarNetworksV1 { networks });
     Some((owner.clone(), network))
 }

@@ -12,7 +12,7 @@ use crate::audit::reason::FailureReason;
 use crate::audit::{AuditLogRow, AuditRowV1};
 use crate::context::Context;
 use crate::context::login_origin::Source;
-use crate::record::{IndexKey, Key, Record, SourceBlockV1, SourceFailuresV1, WatchedSourceV1};
+use crate::record::{IndexKey, SourceBlockV1, SourceFailuresV1, WatchedSourceV1, key};
 use crate::time::UnixMillis;
 
 pub const BLOCK_ACTION: &str = "protection/block";
@@ -53,13 +53,12 @@ pub(super) fn watched_address(cx: &Context<'_>) -> Option<IpAddr> {
     (!is_exempt).then_some(address)
 }
 
-pub(crate) fn block_key(source: Source) -> Key {
-    Key::SourceBlock(source.to_string().into())
+pub(crate) fn block_key(source: Source) -> key::SourceBlock {
+    key::SourceBlock(source.to_string().into())
 }
 
 pub(crate) fn active_block(cx: &mut Context<'_>, source: Source) -> Option<SourceBlockV1> {
-    let Record::SourceBlock(block) = cx.view.get(&block_key(source))? else { return None };
-    (cx.facts.now < block.expires_at).then_some(block)
+    cx.view.get(&block_key(source)).filter(|block| cx.facts.now < block.expires_at)
 }
 
 pub(super) fn record_failure(cx: &mut Context<'_>) {
@@ -100,7 +99,7 @@ fn is_guess(cx: &Context<'_>) -> bool {
 fn block(cx: &mut Context<'_>, address: IpAddr, block: SourceBlockV1) {
     let (source, caller) = (Source::new(address), cx.facts.caller);
     cx.view.depend_on(IndexKey::SourceBlocks);
-    cx.view.put(block_key(source), Record::SourceBlock(block));
+    cx.view.put(block_key(source), block);
     let until = block.expires_at.format("%F %T UTC");
     cx.extra_rows.push(AuditLogRow::Audit(AuditRowV1 {
         at: cx.facts.now,
@@ -130,7 +129,7 @@ fn user_tag(cx: &Context<'_>) -> [u8; 4] {
 
 /// One source's entry and the others in its bucket, without expired failures.
 struct Bucket {
-    key: Key,
+    key: key::SourceFailures,
     own: WatchedSourceV1,
     others: Vec<WatchedSourceV1>,
 }
@@ -139,11 +138,9 @@ impl Bucket {
     /// The read becomes a precondition only in [`Self::store`], so a login that changes nothing cannot conflict here.
     fn load(cx: &Context<'_>, source: Source) -> Self {
         let number = u32::from_be_bytes(short_hash(&source.to_string())) % BUCKETS;
-        let key = Key::SourceFailures(number.to_string().into());
-        let mut others = match cx.view.untracked_state().stored(&key) {
-            Some(Record::SourceFailures(stored)) => Arc::unwrap_or_clone(stored).sources,
-            _ => Vec::new(),
-        };
+        let key = key::SourceFailures(number.to_string().into());
+        let stored = cx.view.untracked_state().stored(&key);
+        let mut others = stored.map(|stored| Arc::unwrap_or_clone(stored).sources).unwrap_or_default();
         others.retain_mut(|other| {
             other.users.retain(|(_, expiry)| cx.facts.now < *expiry);
             !other.users.is_empty()
@@ -169,9 +166,7 @@ impl Bucket {
         let last: Option<UnixMillis> = expiries.max();
         cx.view.read(&key);
         match last {
-            Some(expires_at) => {
-                cx.view.put(key, Record::SourceFailures(Arc::new(SourceFailuresV1 { sources, expires_at })));
-            }
+            Some(expires_at) => cx.view.put(key, SourceFailuresV1 { sources, expires_at }),
             None => cx.view.delete(key),
         }
     }

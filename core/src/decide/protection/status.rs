@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use super::{familiar, unfamiliar};
 use crate::context::Context;
-use crate::record::{Key, LoginNetwork, Record};
+use crate::record::{LoginNetwork, key};
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
@@ -61,8 +61,7 @@ impl UnfamiliarAttempts {
         let failures = unfamiliar::load(cx, serial).filter(|failures| failures.total > 0)?;
         let is_locked = failures.is_locked(cx.view.token(serial)?.fail_count_max, cx.facts.now);
         // Untracked, because the counter changes constantly during an attack.
-        let counter = cx.view.untracked_state().stored(&Key::LockedAttempts(serial.clone()));
-        let unchecked = if let Some(Record::Counter(count)) = counter { count } else { 0 };
+        let unchecked = cx.view.untracked_state().stored(&key::LockedAttempts(serial.clone())).unwrap_or(0);
         Some(Self {
             serial: serial.clone(),
             attempts: unchecked.saturating_add(failures.total.into()),

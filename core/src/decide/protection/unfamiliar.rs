@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::familiar;
 use crate::context::Context;
 use crate::context::login_origin::Familiarity;
-use crate::record::{Key, LoginNetwork, Record, TokenHead, TokenV1, UnfamiliarFailuresV1};
+use crate::record::{Key, LoginNetwork, Record, TokenHead, TokenV1, UnfamiliarFailuresV1, key};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
@@ -29,16 +29,13 @@ pub(crate) fn applies(cx: &mut Context<'_>, token: &TokenV1) -> bool {
 }
 
 pub(crate) fn load(cx: &mut Context<'_>, serial: &Serial) -> Option<UnfamiliarFailuresV1> {
-    let Record::UnfamiliarFailures(stored) = cx.view.get(&Key::UnfamiliarFailures(serial.clone()))? else {
-        return None;
-    };
+    let stored = cx.view.get(&key::UnfamiliarFailures(serial.clone()))?;
     stored.expires_at.is_none_or(|expiry| cx.facts.now < expiry).then(|| Arc::unwrap_or_clone(stored))
 }
 
 /// Returns true if the token is locked for unfamiliar networks. An owner without a familiar network has none of those.
 pub(crate) fn is_locked(state: &dyn StateRead, serial: &str, token: &TokenHead<'_>, now: UnixMillis) -> bool {
-    let Some(Record::UnfamiliarFailures(failures)) = state.stored(&Key::UnfamiliarFailures(serial.into()))
-    else {
+    let Some(failures) = state.stored(&key::UnfamiliarFailures(serial.into())) else {
         return false;
     };
     failures.is_locked(token.fail_count_max, now)
@@ -46,7 +43,7 @@ pub(crate) fn is_locked(state: &dyn StateRead, serial: &str, token: &TokenHead<'
 }
 
 fn store(cx: &mut Context<'_>, serial: &Serial, failures: UnfamiliarFailuresV1) {
-    cx.view.put(Key::UnfamiliarFailures(serial.clone()), Record::UnfamiliarFailures(Arc::new(failures)));
+    cx.view.put(key::UnfamiliarFailures(serial.clone()), failures);
 }
 
 /// Stores the counter after a failure. The caller has updated `fail_count` and the lock.

@@ -19,7 +19,7 @@ use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::{READ, TOKEN_STATUS, TOKEN_TOTAL, TOKEN_USER_TOTAL};
 use crate::policy::query::Lookup;
 use crate::policy::{NO_REALM, Scope, Subject};
-use crate::record::{IndexKey, Key, Record, ReportFloorsV1, TokenHead, TokenType, TokenV1};
+use crate::record::{IndexKey, ReportFloorsV1, TokenHead, TokenType, TokenV1, key};
 use crate::user::RealmName;
 
 /// Records the token counts if a request changed them. Sets `tokennum` in the audit row of an administrative call, and
@@ -203,14 +203,7 @@ impl Request for ViewReports {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let realms = visible_realms(cx, self.action, &self.realms)?;
         cx.audit.success = true;
-        Ok((realms, deletion_watermarks(cx)))
-    }
-}
-
-fn deletion_watermarks(cx: &mut Context<'_>) -> DeletionWatermarks {
-    match cx.view.get(&Key::ReportFloors) {
-        Some(Record::ReportFloors(floors)) => floors,
-        _ => DeletionWatermarks::default(),
+        Ok((realms, cx.view.get(&key::ReportFloors).unwrap_or_default()))
     }
 }
 
@@ -233,7 +226,7 @@ impl Request for DeleteReports {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<u64, Stop> {
         let realms = visible_realms(cx, self.action, &self.realms)?;
-        let mut floors = ReportFloorsV1::clone(&deletion_watermarks(cx));
+        let mut floors = ReportFloorsV1::clone(&cx.view.get(&key::ReportFloors).unwrap_or_default());
         let mut count = 0;
         for (series, numbers) in self.rows.iter().filter(|((realm, _), _)| realms.contains(realm)) {
             let watermark = floors.deleted.get(series).copied().unwrap_or_default();
@@ -244,7 +237,7 @@ impl Request for DeleteReports {
             }
         }
         if count > 0 {
-            cx.view.put(Key::ReportFloors, Record::ReportFloors(Arc::new(floors)));
+            cx.view.put(key::ReportFloors, floors);
         }
         cx.audit.success = true;
         cx.note(&format!("{count} reports"));

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::decision::facts::is_api_key;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::VIEW;
-use crate::record::{Key, Record};
+use crate::record::key;
 
 /// A sink exports the whole audit log to any server, so the caller must be an Owner who may read that log.
 pub(crate) fn require_sink_rights(cx: &mut Context<'_>) -> Result<(), Stop> {
@@ -28,7 +28,7 @@ pub(crate) fn lacks_audit_scope(cx: &mut Context<'_>) -> bool {
     let Some(caller) = cx.facts.caller.administrator.as_ref().filter(|caller| is_api_key(caller)) else {
         return false;
     };
-    let Some(Record::ApiKey(key)) = cx.view.get(&Key::ApiKey(caller.login.as_str().into())) else {
+    let Some(key) = cx.view.get(&key::ApiKey(caller.login.as_str().into())) else {
         return true;
     };
     !key.scopes.iter().any(|scope| matches!(&**scope, "audit" | "audit:read"))

@@ -10,7 +10,7 @@ use crate::policy::catalogue::{Action, access, admin, cluster, definitions};
 use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::role::{Holder, PERMISSION_SCOPES};
 use crate::policy::{Identity, Policy, PolicySet, Scope, Subject};
-use crate::record::{IndexKey, Key, Record, ResolverKind};
+use crate::record::{IndexKey, Key, ResolverKind, key};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::user::{AdminLogin, Owner};
 
@@ -48,10 +48,8 @@ pub(crate) fn local_admins(cx: &mut Context<'_>) -> Vec<AdminLogin> {
 pub(crate) fn local_holders(cx: &mut Context<'_>) -> Vec<Holder> {
     let mut holders: Vec<Holder> =
         local_admins(cx).iter().map(|login| Holder::Local(login.to_string())).collect();
-    for key in cx.view.index(&IndexKey::ApiKeys) {
-        if let (Some(Record::ApiKey(record)), Key::ApiKey(name)) = (cx.view.get(&key), key)
-            && record.scopes.iter().any(|scope| needs_policy(scope))
-        {
+    for (key::ApiKey(name), record) in cx.view.members(&IndexKey::ApiKeys) {
+        if record.scopes.iter().any(|scope| needs_policy(scope)) {
             holders.push(Holder::ApiKey(name.to_string()));
         }
     }

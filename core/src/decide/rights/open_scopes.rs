@@ -9,12 +9,12 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::Holder;
 use crate::policy::{Identity, PolicySet, Scope, Subject};
-use crate::record::{Key, Record};
+use crate::record::key;
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 
 /// `after` has the policies that the request leaves.
 pub(super) fn check_writes(cx: &mut Context<'_>, after: &PolicySet) -> Result<(), Stop> {
-    let Some(Record::Realm(realm)) = cx.view.get(&Key::Realm(ADMIN_REALM.into())) else { return Ok(()) };
+    let Some(realm) = cx.view.get(&key::Realm(ADMIN_REALM.into())) else { return Ok(()) };
     let before = cx.view.configuration();
     for scope in after.open_permission_scopes() {
         // Without a policy in scope `system`, every administrator could have deleted the others.

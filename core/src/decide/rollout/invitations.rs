@@ -22,7 +22,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{
     Channel, InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
-    RecipientsV1, Record, TokenType,
+    RecipientsV1, TokenType,
 };
 use crate::resolver::roster::Freshness;
 use crate::secret::Purpose;
@@ -102,7 +102,7 @@ impl Request for StartInvitations {
         let recipients = self.recipients(cx, &realm)?;
         for (index, recipients) in (0..).zip(recipients.chunks(RECIPIENTS_PER_CHUNK.into())) {
             let chunk = RecipientsV1 { recipients: recipients.to_vec(), expires_at: None };
-            cx.view.put(chunk_key(id, index), Record::InvitationRecipients(Arc::new(chunk)));
+            cx.view.put(chunk_key(id, index), chunk);
         }
         let total = u32::try_from(recipients.len()).unwrap_or(u32::MAX);
         let link_key = zeroize::Zeroizing::new(cx.random.bytes::<32>());
@@ -238,13 +238,12 @@ impl Request for ShowInvitationJob {
         let job = visible_job(cx, self.id)?;
         let (state, mut failures) = (cx.view.untracked_state(), Vec::new());
         let chunks = if job.progress.failed == 0 { 0 } else { job.chunk_count() };
-        for slot in (0..chunks).filter_map(|index| state.record(&chunk_key(job.id, index))) {
-            let Record::InvitationRecipients(chunk) = slot.record else { continue };
+        for chunk in (0..chunks).filter_map(|index| state.stored(&chunk_key(job.id, index))) {
             let recipients = Arc::unwrap_or_clone(chunk).recipients.into_iter();
             failures.extend(recipients.filter_map(|recipient| Some((recipient.login, recipient.failure?))));
         }
         let has_open_links = (0..job.chunk_count()).any(|index| {
-            let Some(Record::InvitationRecipients(chunk)) = state.stored(&chunk_key(job.id, index)) else {
+            let Some(chunk) = state.stored(&chunk_key(job.id, index)) else {
                 return false;
             };
             chunk

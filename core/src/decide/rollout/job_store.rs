@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decide::stored::invitation_jobs::job_key;
-use crate::record::{InvitationJobV1, JobPhase, Key, RecipientV1, RecipientsV1, Record};
+use crate::record::{InvitationJobV1, JobPhase, RecipientV1, RecipientsV1, key};
 use crate::time::UnixMillis;
 
 pub(super) const RECIPIENTS_PER_CHUNK: u16 = 100;
@@ -16,27 +16,23 @@ const CLEANUP_DELAY_SECONDS: u64 = 3600;
 pub(super) const RETRY_DELAY_SECONDS: u64 = 30;
 const ROUND_DELAY_SECONDS_MAX: u64 = 3600;
 
-pub(super) fn chunk_key(id: u32, chunk: u32) -> Key {
-    Key::InvitationRecipients(format!("{id}/{chunk}").into())
+pub(super) fn chunk_key(id: u32, chunk: u32) -> key::InvitationRecipients {
+    key::InvitationRecipients(format!("{id}/{chunk}").into())
 }
 
 pub(super) fn read_job(cx: &mut Context<'_>, id: u32) -> Option<InvitationJobV1> {
-    let Record::InvitationJob(job) = cx.view.get(&job_key(id))? else { return None };
-    Some(Arc::unwrap_or_clone(job))
+    cx.view.get(&job_key(id)).map(Arc::unwrap_or_clone)
 }
 
 pub(super) fn write_job(cx: &mut Context<'_>, job: InvitationJobV1) -> Arc<InvitationJobV1> {
     let job = Arc::new(job);
-    cx.view.put(job_key(job.id), Record::InvitationJob(job.clone()));
+    cx.view.put(job_key(job.id), job.clone());
     job
 }
 
 /// Returns the chunk that the job is working on.
 pub(super) fn read_chunk(cx: &mut Context<'_>, job: &InvitationJobV1) -> RecipientsV1 {
-    match cx.view.get(&chunk_key(job.id, job.chunk)) {
-        Some(Record::InvitationRecipients(chunk)) => Arc::unwrap_or_clone(chunk),
-        _ => RecipientsV1::default(),
-    }
+    Arc::unwrap_or_clone(cx.view.get(&chunk_key(job.id, job.chunk)).unwrap_or_default())
 }
 
 /// Stores the job and its current chunk, and moves on to the next chunk, round or phase if the current one is complete.
@@ -45,14 +41,13 @@ pub(super) fn read_chunk(cx: &mut Context<'_>, job: &InvitationJobV1) -> Recipie
 pub(super) fn save_progress(cx: &mut Context<'_>, mut job: InvitationJobV1, chunk: RecipientsV1) {
     let (round, now) = (job.first_round(&read_chunk(cx, &job)).unwrap_or_default(), cx.facts.now);
     let mut next = job.first_round(&chunk).map(|round| (round, job.chunk));
-    cx.view.put(chunk_key(job.id, job.chunk), Record::InvitationRecipients(Arc::new(chunk)));
+    cx.view.put(chunk_key(job.id, job.chunk), chunk);
     for index in (job.chunk + 1..job.chunk_count()).chain(0..job.chunk) {
         if next.is_some_and(|(next_round, _)| next_round <= round) {
             break;
         }
         // Chunks change only together with their job, which is already a precondition.
-        let other = cx.view.untracked_state().stored(&chunk_key(job.id, index));
-        if let Some(Record::InvitationRecipients(other)) = other {
+        if let Some(other) = cx.view.untracked_state().stored(&chunk_key(job.id, index)) {
             next = next.into_iter().chain(job.first_round(&other).map(|round| (round, index))).min();
         }
     }

@@ -15,7 +15,7 @@ use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::decision::facts::LongList;
 use crate::policy::catalogue::admin;
-use crate::record::{IndexKey, Key, OwnerHead, Record, TokenHead, TokenV1};
+use crate::record::{IndexKey, Key, OwnerHead, Record, TokenHead, TokenV1, key};
 use crate::resolver::resolver_name::name_of;
 use crate::resolver::roster::{Freshness, Roster, RosterUser};
 use crate::state::stored_tokens;
@@ -109,19 +109,18 @@ fn add_tokens(cx: &mut Context<'_>, all: &mut [RealmUsers]) {
 
 fn add_links_and_blocks(cx: &Context<'_>, all: &mut [RealmUsers]) {
     let state = cx.view.untracked_state();
-    state.scan(&Key::Session("".into()), &mut |key, slot| {
-        let Key::Session(_) = key else { return ControlFlow::Break(()) };
-        if let Record::Session(session) = &slot.record
+    let sessions =
+        state.records(Key::Session("".into())).take_while(|(key, _)| matches!(key, Key::Session(_)));
+    for (_, record) in sessions {
+        if let Record::Session(session) = &record
             && is_open_link(session, cx.facts.now)
             && let Some(users) = all.iter_mut().find(|users| users.realm == session.realm)
             && let Some((_, standing)) = users.find_mut(OwnerHead::from(&session.owner))
         {
             standing.raise(UserStatus::Invited);
         }
-        ControlFlow::Continue(())
-    });
-    state.scan(&Key::Blocks("".into()), &mut |_, slot| {
-        let Record::Blocks(blocks) = &slot.record else { return ControlFlow::Break(()) };
+    }
+    for (_, blocks) in state.records(key::Blocks("".into())) {
         for users in all.iter_mut().filter(|users| blocks.realms.contains_key(&users.realm)) {
             if let Some((user, standing)) = users.find_mut(OwnerHead::from(&blocks.owner))
                 && !has_changed_hands(cx, &blocks.owner, &blocks.login, &user.to_entry())
@@ -129,8 +128,7 @@ fn add_links_and_blocks(cx: &Context<'_>, all: &mut [RealmUsers]) {
                 standing.raise(UserStatus::Blocked);
             }
         }
-        ControlFlow::Continue(())
-    });
+    }
 }
 
 impl RealmUsers {

@@ -25,7 +25,7 @@ use crate::policy::catalogue::selfservice::{
     ACTIVATE_OCRA2, ACTIVATE_QR2, DELETE, EDIT_EMAIL, EDIT_SMS, HMAC_HASHLIB, HMAC_OTPLEN, SET_OTP_PIN,
     TOTP_HASHLIB, TOTP_OTPLEN, TOTP_TIMESTEP,
 };
-use crate::record::{Key, Pin, Record, SessionStage, TokenType, TokenV1, token_info};
+use crate::record::{Key, Pin, SessionStage, TokenType, TokenV1, key, token_info};
 use crate::secret::SecretText;
 use crate::token::init::{Init, OcraParams, SeedSource};
 use crate::user::Serial;
@@ -214,7 +214,7 @@ fn begin(
     let enrolled = init.enroll_for_user(cx, &session.user)?;
     let serial = &enrolled.serial;
     for (previous, token) in &old {
-        cx.view.put(Key::Token(previous.clone()), Record::Token(token.clone()));
+        cx.view.put(key::Token(previous.clone()), token.clone());
     }
     if let Some((_, token)) = old.first() {
         change_token(cx, serial, |new| {

@@ -32,7 +32,7 @@ use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::{IntOrDuration, OtpPinMode};
 use crate::record::{
-    Key, Record, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1, token_info,
+    Key, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1, key, token_info,
 };
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
@@ -497,9 +497,9 @@ fn would_be_issued(cx: &mut Context<'_>, user: &KnownUser, record: &SessionV1) -
             || has_lost_its_issuer(cx, user, (serial, &token))?)),
         (SessionStage::Complete, own) if record.confirmed_at.is_none() => {
             // The token that the session is setting up or activating must not end it.
-            let challenge = record.pending_challenge.clone().and_then(|id| cx.view.get(&Key::Challenge(id)));
+            let challenge = record.pending_challenge.clone().and_then(|id| cx.view.get(&key::Challenge(id)));
             let has_own_token = own.is_some_and(|(_, token)| is_enrolled(&token))
-                || matches!(challenge, Some(Record::Challenge(challenge)) if challenge.valid);
+                || challenge.is_some_and(|challenge| challenge.valid);
             Ok((has_own_token && admits_without_token(cx, user)?) || password_suffices(cx, user)?)
         }
         (SessionStage::Password | SessionStage::Complete | SessionStage::Invited, _) => Ok(true),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::record::{Key, QuotaV1, Record, TokenV1};
+use crate::record::{QuotaV1, TokenV1, key};
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
@@ -33,21 +33,21 @@ pub(crate) enum QuotaKind {
 
 /// A user's quota counters. They are tracked per user, so enrolling a new token does not reset them.
 #[derive(Clone, Debug)]
-pub(crate) struct Quota(Key);
+pub(crate) struct Quota(key::Quota);
 
 impl Quota {
     pub(crate) fn for_owner(owner: &Owner) -> Self {
-        Self(Key::Quota(owner.key_text()))
+        Self(key::Quota(owner.key_text()))
     }
 
     /// Returns counters apart from the user's others, so that unlocking a token does not reset them.
     pub(crate) fn for_lock_notices(owner: &Owner) -> Self {
-        Self(Key::Quota(format!("locks {}", owner.key_text()).into()))
+        Self(key::Quota(format!("locks {}", owner.key_text()).into()))
     }
 
     /// Returns the counters of a token's owner, or of the token if it has no owner.
     pub(crate) fn for_token(serial: &Serial, token: &TokenV1) -> Self {
-        token.owner.as_ref().map_or_else(|| Self(Key::Quota(format!(" {serial}").into())), Self::for_owner)
+        token.owner.as_ref().map_or_else(|| Self(key::Quota(format!(" {serial}").into())), Self::for_owner)
     }
 
     /// Counts one message or prompt against the quota, or fails if the limit has been reached.
@@ -71,7 +71,7 @@ impl Quota {
         }
         times.push(now);
         quota.expires_at = quota.expires_at.max(now.plus_seconds(seconds));
-        cx.view.put(self.0, Record::Quota(Arc::new(quota)));
+        cx.view.put(self.0, quota);
         Ok(())
     }
 
@@ -108,8 +108,7 @@ impl Quota {
     }
 
     fn read(&self, cx: &mut Context<'_>) -> Option<QuotaV1> {
-        let Record::Quota(quota) = cx.view.get(&self.0)? else { return None };
-        Some(Arc::unwrap_or_clone(quota))
+        cx.view.get(&self.0).map(Arc::unwrap_or_clone)
     }
 
     fn change(self, cx: &mut Context<'_>, change: impl FnOnce(&mut QuotaV1)) {
@@ -118,7 +117,7 @@ impl Quota {
         if quota.prompts.is_empty() && quota.messages.is_empty() && quota.notices.is_empty() {
             cx.view.delete(self.0);
         } else {
-            cx.view.put(self.0, Record::Quota(Arc::new(quota)));
+            cx.view.put(self.0, quota);
         }
     }
 }

@@ -1,17 +1,15 @@
 //! Cluster-wide secrets.
 
-use std::sync::Arc;
-
 use zeroize::Zeroizing;
 
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::record::{ClusterSecretV1, Key, Record};
+use crate::record::{ClusterSecretV1, key};
 use crate::secret::Purpose;
 
 /// Returns the named secret. Fails if the node's keyring cannot decrypt it.
 pub(crate) fn cluster_secret(cx: &mut Context<'_>, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, Stop> {
-    let Some(Record::ClusterSecret(secret)) = cx.view.get(&Key::ClusterSecret(name.into())) else {
+    let Some(secret) = cx.view.get(&key::ClusterSecret(name.into())) else {
         return Ok(None);
     };
     Ok(Some(cx.facts.keyring.open(Purpose::Cluster, name, &secret.secret)?))
@@ -19,6 +17,6 @@ pub(crate) fn cluster_secret(cx: &mut Context<'_>, name: &str) -> Result<Option<
 
 pub(crate) fn put_cluster_secret(cx: &mut Context<'_>, name: &str, secret: &[u8]) -> Result<(), Stop> {
     let secret = cx.seal(Purpose::Cluster, name, secret)?;
-    cx.view.put(Key::ClusterSecret(name.into()), Record::ClusterSecret(Arc::new(ClusterSecretV1 { secret })));
+    cx.view.put(key::ClusterSecret(name.into()), ClusterSecretV1 { secret });
     Ok(())
 }

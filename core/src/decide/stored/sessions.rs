@@ -12,6 +12,7 @@ use crate::record::{
     SessionV1, UserSession,
 };
 use crate::secret::SecretText;
+use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
 
@@ -138,6 +139,11 @@ pub(crate) fn allocate(cx: &mut Context<'_>, kind: SessionKind, session: &Sessio
 pub(crate) fn put(cx: &mut Context<'_>, key: Key, session: UserSession, proof: Option<SessionProofV1>) {
     let grants = refresh_grants(cx, &key);
     put_with_grants(cx, key, (session, proof), grants);
+}
+
+/// Returns all sessions and links, including expired ones.
+pub(crate) fn all(state: &dyn StateRead) -> impl Iterator<Item = UserSession> {
+    state.records(Key::Session("".into())).map_while(|(_, record)| Some(record.into_session()?.0))
 }
 
 /// Records no precondition, because the caller has read the session.

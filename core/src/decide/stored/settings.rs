@@ -2,12 +2,11 @@
 
 use crate::context::Context;
 use crate::decision::Stop;
-use crate::record::{Key, Record, SettingV1, SettingValue};
+use crate::record::{Key, SettingV1, SettingValue, key};
 use crate::secret::Purpose;
 use crate::settings::MODIFIED_KEY;
 use crate::time::UnixMillis;
 use crate::user::SettingKey;
-use std::sync::Arc;
 
 pub(crate) fn set_plaintext_setting(cx: &mut Context<'_>, key: &str, value: &str) {
     let setting = SettingV1 {
@@ -15,7 +14,7 @@ pub(crate) fn set_plaintext_setting(cx: &mut Context<'_>, key: &str, value: &str
         kind: Box::default(),
         description: Box::default(),
     };
-    cx.view.put(Key::Setting(SettingKey::from(key)), Record::Setting(Arc::new(setting)));
+    cx.view.put(key::Setting(SettingKey::from(key)), setting);
 }
 
 pub(crate) fn set_secret(cx: &mut Context<'_>, key: &str, value: &str) -> Result<(), Stop> {
@@ -25,7 +24,7 @@ pub(crate) fn set_secret(cx: &mut Context<'_>, key: &str, value: &str) -> Result
         kind: "encrypted_data".into(),
         description: Box::default(),
     };
-    cx.view.put(Key::Setting(SettingKey::from(key)), Record::Setting(Arc::new(setting)));
+    cx.view.put(key::Setting(SettingKey::from(key)), setting);
     Ok(())
 }
 

@@ -1,7 +1,6 @@
 //! Lists and lifts the blocks that password spraying has caused.
 
 use std::cmp::Reverse;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use tessera_texts::text;
@@ -11,7 +10,7 @@ use crate::context::{Context, Request};
 use crate::decide::protection::spraying;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, SourceBlockV1};
+use crate::record::{SourceBlockV1, key};
 
 #[derive(Clone, Copy, Debug)]
 pub struct ListBlockedSources;
@@ -23,16 +22,9 @@ impl Request for ListBlockedSources {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let mut blocks = Vec::new();
-        cx.view.untracked_state().scan(&Key::SourceBlock("".into()), &mut |key, slot| {
-            let (Key::SourceBlock(source), Record::SourceBlock(block)) = (key, &slot.record) else {
-                return ControlFlow::Break(());
-            };
-            if cx.facts.now < block.expires_at {
-                blocks.push((source.clone(), *block));
-            }
-            ControlFlow::Continue(())
-        });
+        let all = cx.view.untracked_state().records(key::SourceBlock("".into()));
+        let active = all.filter(|(_, block)| cx.facts.now < block.expires_at);
+        let mut blocks: Vec<_> = active.map(|(key, block)| (key.0, block)).collect();
         blocks.sort_by_key(|(_, block)| Reverse(block.blocked_at));
         cx.audit.success = true;
         Ok(blocks)

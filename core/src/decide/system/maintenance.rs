@@ -3,7 +3,7 @@
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
 use crate::decision::{Refusal, Stop};
-use crate::record::{AuditAnchorV1, Key, Record};
+use crate::record::{AuditAnchorV1, key};
 
 /// Removes audit log rows up to the given one on every node. The leader has verified the hash chain up to that row.
 ///
@@ -20,17 +20,14 @@ impl Request for TrimAuditLog {
     type Reply = bool;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let trimmed_to = match cx.view.get(&Key::AuditAnchor) {
-            Some(Record::AuditAnchor(anchor)) => anchor.number,
-            _ => 0,
-        };
+        let trimmed_to = cx.view.get(&key::AuditAnchor).map_or(0, |anchor| anchor.number);
         cx.audit.success = true;
         if self.number <= trimmed_to {
             cx.note("nothing to remove");
             return Ok(false);
         }
         let anchor = AuditAnchorV1 { number: self.number, hash: self.hash, at: cx.facts.now };
-        cx.view.put(Key::AuditAnchor, Record::AuditAnchor(anchor));
+        cx.view.put(key::AuditAnchor, anchor);
         cx.note(&format!("rows {} to {} removed", trimmed_to + 1, self.number));
         Ok(true)
     }
@@ -79,6 +76,7 @@ impl Request for SetLogLevel {
 mod tests {
     use super::*;
     use crate::decide::test_state::TestState;
+    use crate::record::{Key, Record};
     use crate::state::StateRead as _;
 
     fn record(state: &TestState, key: &Key) -> Option<Record> {

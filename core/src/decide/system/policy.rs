@@ -31,7 +31,7 @@ use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, keep_exceptions,
 use crate::policy::masking::{mask_actions, unmask_actions, with_actions};
 use crate::policy::validate::{InvalidAction, check_actions, normalize_policy};
 use crate::policy::{Policy, PolicyChanges, PolicyFields, Scope, import_export};
-use crate::record::{Key, PolicyV1, Record};
+use crate::record::{Key, PolicyV1, key};
 use crate::secret::url_password::SECRET_MASK;
 use crate::secret::{Purpose, SealError};
 use crate::user::PolicyName;
@@ -175,7 +175,7 @@ impl PolicyWriter {
         let action = seal(cx, &action)?;
         cx.note(&format!("name: {name}, scope: {}, action: {}", policy.fields.scope, mask_actions(&action)));
         let record = Arc::new(PolicyV1 { action: action.into(), ..PolicyV1::clone(&policy.record) });
-        cx.view.put(Key::Policy(name.clone()), Record::Policy(record.clone()));
+        cx.view.put(key::Policy(name.clone()), record.clone());
         self.changed.insert(name.clone(), Some(Arc::new(Policy::compile(name, record))));
         Ok(())
     }

@@ -26,7 +26,7 @@ use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decision::{Refusal, Stop};
 use crate::message::provider_class::ProviderClass;
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Channel, Key, ProviderV1, Record};
+use crate::record::{Channel, Key, ProviderV1, key};
 use crate::secret::{Purpose, Sealed, SecretText, constant_time_eq};
 use crate::user::{ProviderName, SettingKey};
 
@@ -129,7 +129,7 @@ impl Request for SetProvider {
         if is_legacy_provider(channel, &name) {
             set_plaintext_setting(cx, channel.config_key(), &definition.class);
         }
-        cx.view.put(Key::Provider(channel, name.clone()), Record::Provider(definition));
+        cx.view.put(key::Provider(channel, name.clone()), definition);
         // The first provider of a type becomes its default.
         if self.default || cx.view.configuration().providers_of(channel).names.is_empty() {
             set_plaintext_setting(cx, channel.default_provider_key(), name.as_str());

@@ -14,7 +14,6 @@ use crate::settings::{
     stored_value,
 };
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 pub use self::conditional_update::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
 use self::flat_table::{display_value, value};
@@ -26,7 +25,7 @@ use crate::context::{Context, Request};
 use crate::decide::users::resolver::ResolverField;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
+use crate::record::{Channel, SettingV1, SettingValue, key};
 use crate::secret::Purpose;
 use crate::settings::retired::is_retired;
 use crate::time::time_zone::{WallTime, Zone};
@@ -207,7 +206,7 @@ impl Entry<'_> {
             (SettingValue::Plain(value.into()), self.kind)
         };
         let setting = SettingV1 { value, kind: kind.into(), description: self.description.into() };
-        cx.view.put(Key::Setting(SettingKey::from(key)), Record::Setting(Arc::new(setting)));
+        cx.view.put(key::Setting(SettingKey::from(key)), setting);
         Ok(())
     }
 }

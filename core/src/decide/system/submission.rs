@@ -3,8 +3,6 @@
 //! The transaction that makes the change also stores a receipt, so that any node can answer a double click or a reload
 //! with the first result.
 
-use std::sync::Arc;
-
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use tessera_texts::text;
@@ -12,7 +10,7 @@ use tessera_texts::text;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, ReplyV1};
+use crate::record::{Key, Record, ReplyV1, key};
 use crate::secret::{Keyring, Purpose, Sealed, SecretText};
 
 /// The parameter that a refusal names if the form is stale.
@@ -96,7 +94,7 @@ impl<R: Request> Submission<R> {
 
 /// Reads and writes the receipt of one submission.
 struct Receipts<'a> {
-    key: Key,
+    key: key::Reply,
     keyring: Keyring,
     records: &'a [Key],
 }
@@ -108,7 +106,7 @@ impl<'a> Receipts<'a> {
             cluster.fingerprint(SecretText::new(format!("{label} {}", content.expose())).expose().as_bytes())
         };
         Ok(Self {
-            key: Key::Reply(format!("form {}", HEXLOWER.encode(&derive("receipt id")?)).into()),
+            key: key::Reply(format!("form {}", HEXLOWER.encode(&derive("receipt id")?)).into()),
             keyring: Keyring::new(cluster.active(), &derive("receipt key")?),
             records,
         })
@@ -145,7 +143,7 @@ impl<'a> Receipts<'a> {
             cx.facts.keyring.hash_pin("", cx.random.bytes())?,
             cx.facts.now.plus_seconds(RECEIPT_TTL_SECONDS),
         );
-        cx.view.put(self.key.clone(), Record::Reply(Arc::new(ReplyV1 { detail, ..marker })));
+        cx.view.put(self.key.clone(), ReplyV1 { detail, ..marker });
         Ok(())
     }
 

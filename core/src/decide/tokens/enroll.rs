@@ -18,7 +18,7 @@ use crate::decide::usage::limits::scope_paths;
 use crate::decide::usage::lockout;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::VERIFY_ENROLLMENT;
-use crate::record::{InfoValue, Key, Pin, Record, TokenInfo, TokenType, TokenV1, UsageV1};
+use crate::record::{InfoValue, Pin, TokenInfo, TokenType, TokenV1, UsageV1, key};
 use crate::secret::{Purpose, SecretText};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
@@ -332,7 +332,7 @@ pub(crate) fn store(cx: &mut Context<'_>, draft: TokenDraft) -> Result<Arc<Token
         token.user_pin = Some(store_device_pin(cx, &serial, &pin)?);
     }
     let token = Arc::new(token);
-    cx.view.put(Key::Token(serial.clone()), Record::Token(token.clone()));
+    cx.view.put(key::Token(serial.clone()), token.clone());
     cx.view.put_usage(&serial, usage);
     Ok(token)
 }

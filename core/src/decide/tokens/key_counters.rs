@@ -16,7 +16,7 @@ use crate::decide::directory::known_logins::{accounts_named, looked_up_users, re
 use crate::decide::otp_key::{KeyDigest, OtpKeys};
 use crate::decide::rights::device_routes::{OWNED_TOKENS_MAX, duplicates_of};
 use crate::decision::Stop;
-use crate::record::{IndexKey, Key, Record, TokenType, TokenV1, UsageV1};
+use crate::record::{IndexKey, Key, TokenType, TokenV1, UsageV1, key};
 use crate::token::tan;
 use crate::user::user_input::to_nfc;
 use crate::user::{Owner, Serial, UserEntry};
@@ -262,10 +262,7 @@ pub(crate) fn advance_duplicates(cx: &mut Context<'_>, serial: &Serial) {
 
 /// The read is a precondition, so a concurrent login cannot advance the counter past this copy.
 fn committed_usage(cx: &mut Context<'_>, serial: &Serial) -> Arc<UsageV1> {
-    match cx.view.read(&Key::Usage(serial.clone())).map(|slot| slot.record) {
-        Some(Record::Usage(usage)) => usage,
-        _ => Arc::default(),
-    }
+    cx.view.committed(&key::Usage(serial.clone())).unwrap_or_default()
 }
 
 pub(crate) fn counters_of(token: &TokenV1, keys: &OtpKeys, usage: &UsageV1) -> Counters {

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decide::usage::idle::stored_mark;
 use crate::decide::usage::last_access::precision_seconds;
-use crate::record::{Key, LeaverMarkV1, Record};
+use crate::record::{Key, LeaverMarkV1, key};
 
 pub(crate) fn update_marks(cx: &mut Context<'_>) {
     let now = cx.facts.now;
@@ -31,7 +31,7 @@ pub(crate) fn update_marks(cx: &mut Context<'_>) {
         if let Some(mark) = mark
             && precision_seconds(&cx.view.configuration().settings).is_some()
         {
-            cx.view.put(Key::LeaverMark(serial), Record::LeaverMark(mark));
+            cx.view.put(key::LeaverMark(serial), mark);
         } else if stored_mark(cx.view.untracked_state(), serial.as_str()).is_some() {
             cx.view.delete(Key::LeaverMark(serial));
         }

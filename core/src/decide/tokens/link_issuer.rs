@@ -20,7 +20,7 @@ use crate::decide::stored::invitation_jobs::{all_jobs, job_key};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Caller, Facts};
 use crate::decision::{Refusal, Stop};
-use crate::record::{InvitationJobV1, Key, Record, TokenV1, token_info};
+use crate::record::{InvitationJobV1, Key, TokenV1, key, token_info};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::time::UnixMillis;
 use crate::user::{Owner, ResolverSpec, Serial};
@@ -103,7 +103,7 @@ pub(crate) fn issuer_of_job(
 ) -> Result<Option<Administrator>, Stop> {
     let nameless_key = administrator_of_key("");
     if let Some(name) = job.started_by.strip_suffix(&audit_name(&nameless_key)) {
-        return Ok(active_key(cx, name, &job_key(job.id)));
+        return Ok(active_key(cx, name, &job_key(job.id).into()));
     }
     for resolver in cx.view.configuration().admin_resolvers() {
         let nameless = Administrator {
@@ -113,17 +113,17 @@ pub(crate) fn issuer_of_job(
         };
         if let Some(login) = job.started_by.strip_suffix(&audit_name(&nameless)) {
             let found = user_by_login(cx, resolver, login)?;
-            return active_administrator(cx, resolver, found, &job_key(job.id));
+            return active_administrator(cx, resolver, found, &job_key(job.id).into());
         }
     }
     Ok(None)
 }
 
 fn active_key(cx: &mut Context<'_>, name: &str, issued: &Key) -> Option<Administrator> {
-    let key = Key::ApiKey(name.into());
-    let Record::ApiKey(record) = cx.view.get(&key)? else { return None };
+    let key = key::ApiKey(name.into());
+    let record = cx.view.get(&key)?;
     let is_valid = !record.is_invalidated() && record.expires_at.is_none_or(|end| cx.facts.now < end);
-    (is_valid && !is_younger(cx, &key, issued)).then(|| administrator_of_key(name))
+    (is_valid && !is_younger(cx, &key.into(), issued)).then(|| administrator_of_key(name))
 }
 
 fn active_administrator(

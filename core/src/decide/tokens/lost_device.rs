@@ -16,7 +16,7 @@ use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::token_info::{self, FORWARD_SERIAL, LOST};
-use crate::record::{IndexKey, InfoValue, Record, TokenV1};
+use crate::record::{IndexKey, InfoValue, TokenV1, key};
 use crate::user::Serial;
 
 /// Disables the tokens on a lost device without replacing them.
@@ -99,8 +99,7 @@ pub(crate) fn revoke(cx: &mut Context<'_>, lost: &Serial) -> Result<(), Stop> {
 fn supersede_removed_duplicates(cx: &mut Context<'_>, serial: &Serial, device: &TokenV1) {
     let Some(owner) = device.owner.clone() else { return };
     let keys = OtpKeys::of(cx.facts.keyring, serial, device);
-    for key in cx.view.index(&IndexKey::UndoOfOwner(owner)) {
-        let Some(Record::Undo(entry)) = cx.view.get(&key) else { continue };
+    for (_, entry) in cx.view.members::<key::Undo>(&IndexKey::UndoOfOwner(owner)) {
         // Only the entry of a removal or replacement has the seed.
         let current = cx.view.token(&entry.serial).filter(|_| !entry.action.keeps_seed());
         let kept = current.as_deref().unwrap_or(&entry.token);

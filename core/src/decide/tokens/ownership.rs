@@ -10,7 +10,7 @@ pub mod owner_logins;
 use std::sync::Arc;
 
 use crate::context::Context;
-use crate::record::{Key, Record, TokenTrustV1};
+use crate::record::{TokenTrustV1, key};
 use crate::user::Serial;
 
 pub(crate) fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> {
@@ -18,5 +18,5 @@ pub(crate) fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> 
 }
 
 pub(crate) fn store(cx: &mut Context<'_>, serial: &Serial, record: TokenTrustV1) {
-    cx.view.put(Key::TokenTrust(serial.clone()), Record::TokenTrust(Arc::new(record)));
+    cx.view.put(key::TokenTrust(serial.clone()), record);
 }

@@ -9,7 +9,6 @@ pub mod user;
 mod user_aliases;
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use self::sessions::LinkScope;
@@ -22,7 +21,7 @@ use crate::context::view::TokenChange;
 use crate::decide::person::factor::PAIRING_WITHDRAWN;
 use crate::decision::Stop;
 use crate::record::token_info::FORWARD_SERIAL;
-use crate::record::{IndexKey, InfoValue, Key, PAIRING_STATE_KEY, Record, TokenType, TokenV1, token_info};
+use crate::record::{IndexKey, InfoValue, PAIRING_STATE_KEY, TokenType, TokenV1, key, token_info};
 use crate::state::stored_tokens;
 use crate::user::{Owner, Serial};
 
@@ -156,11 +155,9 @@ fn clear_cached_logins(cx: &mut Context<'_>, serials: &BTreeSet<Serial>) {
     if serials.is_empty() {
         return;
     }
-    cx.view.untracked_state().scan(&Key::CachedLogin("".into()), &mut |key, slot| {
-        let Record::CachedLogin(login) = &slot.record else { return ControlFlow::Break(()) };
+    for (key, login) in cx.view.untracked_state().records(key::CachedLogin("".into())) {
         if serials.contains(&login.serial) {
-            cx.view.delete(key.clone());
+            cx.view.delete(key);
         }
-        ControlFlow::Continue(())
-    });
+    }
 }

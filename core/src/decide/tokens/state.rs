@@ -1,7 +1,6 @@
 //! A token's one state, which every list, filter, count, page and command shows.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use crate::decide::person::departure;
 use crate::decide::person::factor::stored_awaits_setup;
@@ -10,7 +9,7 @@ use crate::decide::usage::limits::{check_limits, find_exceeded_limit};
 use crate::decide::usage::lockout::Lock;
 use crate::named_enum;
 use crate::record::token_info::{self, FORWARD_SERIAL, read_date};
-use crate::record::{Key, TokenHead, TokenType, TokenV1, UsageV1};
+use crate::record::{TokenHead, TokenType, TokenV1, UsageV1, key};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::time::validity_date::parse_validity;
@@ -87,17 +86,13 @@ impl<'a> TokenStates<'a> {
 
     /// Like [`Self::new`], but reads the rare records first, which saves two lookups for each token of a scan.
     pub(crate) fn for_scan(state: &'a dyn StateRead, now: UnixMillis) -> Self {
-        let mut marked = BTreeSet::new();
-        for first in [Key::Departure("".into()), Key::UnfamiliarFailures("".into())] {
-            state.scan(&first, &mut |key, _| {
-                let (Key::Departure(serial) | Key::UnfamiliarFailures(serial)) = key else {
-                    return ControlFlow::Break(());
-                };
-                marked.insert(serial.as_str().into());
-                ControlFlow::Continue(())
-            });
+        let departed = state.records(key::Departure("".into())).map(|(key, _)| key.0);
+        let attacked = state.records(key::UnfamiliarFailures("".into())).map(|(key, _)| key.0);
+        Self {
+            state,
+            now,
+            marked: Some(departed.chain(attacked).map(|serial| serial.as_str().into()).collect()),
         }
-        Self { state, now, marked: Some(marked) }
     }
 
     fn may_be_marked(&self, serial: &str) -> bool {

@@ -1,7 +1,6 @@
 //! Keeps the previous state of changed tokens, for [`crate::decide::undo`].
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::pending::{is_pending, open_invitation};
@@ -10,8 +9,8 @@ use crate::context::view::TokenChange;
 use crate::decide::usage::lockout::is_lock_state_key;
 use crate::record::token_info::LOST;
 use crate::record::{
-    IndexKey, InfoValue, Key, OperationV1, Pin, Record, TokenInfo, TokenV1, UndoAction, UndoEntryV1,
-    UndoStatus, UsageV1,
+    IndexKey, InfoValue, Key, OperationV1, Pin, Record, TokenInfo, TokenV1, TypedKey, UndoAction,
+    UndoEntryV1, UndoStatus, UsageV1, key,
 };
 use crate::state::StateRead;
 use crate::user::{Owner, Serial};
@@ -87,7 +86,7 @@ pub(crate) fn record_repeated_disable(cx: &mut Context<'_>, serials: &[Serial]) 
         let mut restorable = entries.iter().rev().take_while(|entry| entry.status != UndoStatus::Superseded);
         if !is_retry && restorable.any(|entry| entry.token.active) {
             // Rewriting the token makes this conflict with a concurrent restore, and with other new entries.
-            cx.view.put(Key::Token(serial.clone()), Record::Token(token.clone()));
+            cx.view.put(key::Token(serial.clone()), token.clone());
             repeated.push((serial.clone(), token));
         }
     }
@@ -130,8 +129,7 @@ pub(crate) fn supersede_except_seeds(cx: &mut Context<'_>, serial: &Serial, has_
 /// Extends the blocking of a user to the tokens that a restore could give back to the user.
 pub(crate) fn block_former_tokens(cx: &mut Context<'_>, owner: &Owner) {
     let operation = current_operation(cx);
-    for key in cx.view.index(&IndexKey::UndoOfOwner(owner.clone())) {
-        let Some(Record::Undo(entry)) = cx.view.get(&key) else { continue };
+    for (_, entry) in cx.view.members::<key::Undo>(&IndexKey::UndoOfOwner(owner.clone())) {
         let stored = cx.view.committed_token(&entry.serial);
         let is_owned = stored.is_some_and(|token| token.owner.as_ref() == Some(owner));
         if !is_owned && entry.status == UndoStatus::Restorable && entry.operation != operation {
@@ -144,38 +142,25 @@ pub(crate) fn block_former_tokens(cx: &mut Context<'_>, owner: &Owner) {
 ///
 /// The scan is not a precondition. Reading the token is enough, because every new entry comes with a write to it.
 pub(crate) fn entries_of(cx: &mut Context<'_>, serial: &Serial) -> Vec<Arc<UndoEntryV1>> {
-    let mut entries = Vec::new();
-    scan(cx.view.untracked_state(), serial, &mut |stored| {
-        if stored.serial != *serial {
-            return ControlFlow::Break(());
-        }
-        if let Some(Record::Undo(entry)) = cx.view.get(&key_of(stored)) {
-            entries.push(entry);
-        }
-        ControlFlow::Continue(())
-    });
-    entries
+    let stored = entries_from(cx.view.untracked_state(), serial).take_while(|entry| entry.serial == *serial);
+    stored.filter_map(|entry| cx.view.get(&key_of(&entry))).collect()
 }
 
-/// Visits entries in order of serial and sequence, starting at the serial `from`.
-pub(crate) fn scan(
-    state: &dyn StateRead,
+/// Returns the entries in order of serial and sequence, starting at the serial `from`.
+pub(crate) fn entries_from<'a>(
+    state: &'a dyn StateRead,
     from: &Serial,
-    visit: &mut dyn FnMut(&UndoEntryV1) -> ControlFlow<()>,
-) {
-    state.scan(&Key::Undo(from.as_str().into()), &mut |_, slot| {
-        let Record::Undo(entry) = &slot.record else { return ControlFlow::Break(()) };
-        visit(entry)
-    });
+) -> impl Iterator<Item = Arc<UndoEntryV1>> + use<'a> {
+    state.records(key::Undo(from.as_str().into())).map(|(_, entry)| entry)
 }
 
-pub(crate) fn key_of(entry: &UndoEntryV1) -> Key {
+pub(crate) fn key_of(entry: &UndoEntryV1) -> key::Undo {
     // Serials have no control characters, so the separator keeps the entries of a serial together.
-    Key::Undo(format!("{}\0{:08x}", entry.serial, entry.sequence).into())
+    key::Undo(format!("{}\0{:08x}", entry.serial, entry.sequence).into())
 }
 
 fn put(cx: &mut Context<'_>, entry: UndoEntryV1) {
-    put_with_current_key(cx, key_of(&entry), Record::Undo(Arc::new(entry)));
+    put_with_current_key(cx, key_of(&entry).into(), Record::Undo(Arc::new(entry)));
 }
 
 /// Stores a record whose secrets come from another record. A key rotation in progress visits each record once, and
@@ -274,13 +259,13 @@ pub(crate) fn move_accounts(
 ) {
     let state = cx.view.untracked_state();
     let moving = state.index(&IndexKey::Undo).1.into_iter().filter_map(|key| {
-        let Record::Undo(entry) = state.stored(&key)? else { return None };
-        Some((key, new_owner(&entry.token)?))
+        let key = key::Undo::from_key(&key)?;
+        new_owner(&state.stored(&key)?.token).map(|owner| (key, owner))
     });
     for (key, owner) in moving.take(limit) {
-        if let Some(Record::Undo(mut entry)) = cx.view.get(&key) {
+        if let Some(mut entry) = cx.view.get(&key) {
             Arc::make_mut(&mut entry).token.owner = Some(owner);
-            cx.view.put(key, Record::Undo(entry));
+            cx.view.put(key, entry);
         }
     }
 }
@@ -312,10 +297,7 @@ fn kept_usage(cx: &mut Context<'_>, action: UndoAction, serial: &Serial) -> Usag
         return UsageV1::default();
     }
     // The read is a precondition, so a concurrent login cannot advance the counter past this copy.
-    let Some(Record::Usage(usage)) = cx.view.read(&Key::Usage(serial.clone())).map(|slot| slot.record) else {
-        return UsageV1::default();
-    };
-    let mut usage = Arc::unwrap_or_clone(usage);
+    let mut usage = Arc::unwrap_or_clone(cx.view.committed(&key::Usage(serial.clone())).unwrap_or_default());
     if action.keeps_seed() {
         return usage;
     }

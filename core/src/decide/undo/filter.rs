@@ -1,6 +1,6 @@
 //! Selects undo entries.
 
-use std::ops::ControlFlow;
+use std::sync::Arc;
 
 use crate::context::Context;
 use crate::decide::tokens::undo_journal;
@@ -43,27 +43,19 @@ impl UndoFilter {
             && self.administrator.as_deref().is_none_or(is_actor)
     }
 
-    /// Visits the selected entries of the serials that follow `after`, without recording the reads.
-    pub(super) fn scan(
+    /// Returns the selected entries of the serials that follow `after`, without recording the reads.
+    pub(super) fn entries(
         &self,
         cx: &Context<'_>,
         after: Option<&Serial>,
-        visit: &mut dyn FnMut(&UndoEntryV1) -> ControlFlow<()>,
-    ) -> Result<(), Stop> {
+    ) -> Result<impl Iterator<Item = Arc<UndoEntryV1>>, Stop> {
         if self.serial.is_none() {
             cx.acquire_permit(LongList::Tokens, None)?;
         }
         let first = Serial::from("");
         let from = self.serial.as_ref().max(after).unwrap_or(&first);
-        undo_journal::scan(cx.view.untracked_state(), from, &mut |entry| {
-            if self.serial.as_ref().is_some_and(|serial| *serial != entry.serial) {
-                ControlFlow::Break(())
-            } else if after != Some(&entry.serial) && self.matches(entry, cx.facts.now) {
-                visit(entry)
-            } else {
-                ControlFlow::Continue(())
-            }
-        });
-        Ok(())
+        Ok(undo_journal::entries_from(cx.view.untracked_state(), from)
+            .take_while(|entry| self.serial.as_ref().is_none_or(|serial| *serial == entry.serial))
+            .filter(move |entry| after != Some(&entry.serial) && self.matches(entry, cx.facts.now)))
     }
 }

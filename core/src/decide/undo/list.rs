@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 
 use super::filter::UndoFilter;
 use super::permissions::Permissions;
@@ -102,13 +101,13 @@ impl ListOperations {
         permissions: &Permissions,
         visit: &mut dyn FnMut(&UndoEntryV1),
     ) -> Result<(), Stop> {
-        self.filter.scan(cx, None, &mut |entry| {
-            // The entry of an invitation only serves a warning.
-            if permissions.may_see(entry) && !is_pending(&entry.token) {
-                visit(entry);
+        // The entry of an invitation only serves a warning.
+        for entry in self.filter.entries(cx, None)? {
+            if permissions.may_see(&entry) && !is_pending(&entry.token) {
+                visit(&entry);
             }
-            ControlFlow::Continue(())
-        })
+        }
+        Ok(())
     }
 
     /// Finds the groups to list. This separate pass bounds the memory when every change is an operation of its own.

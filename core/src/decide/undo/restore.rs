@@ -1,7 +1,6 @@
 //! `undo/restore`: undoes the selected changes, one batch of tokens per transaction.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use tessera_texts::text;
@@ -92,20 +91,17 @@ impl Request for RestoreTokens {
 impl RestoreTokens {
     fn next_batch(&self, cx: &Context<'_>, permissions: &Permissions) -> Result<Batch, Stop> {
         let (mut batch, mut bytes) = (Batch::default(), 0);
-        self.filter.scan(cx, self.after.as_ref(), &mut |entry| {
-            if !permissions.may_see(entry) {
-                return ControlFlow::Continue(());
-            }
+        for entry in self.filter.entries(cx, self.after.as_ref())?.filter(|entry| permissions.may_see(entry))
+        {
             let is_full = batch.serials.len() == BATCH_SIZE || bytes > BYTES_PER_TRANSACTION_MAX;
             if is_full && !batch.serials.contains(&entry.serial) {
                 batch.has_more = true;
-                return ControlFlow::Break(());
+                break;
             }
             bytes += estimated_bytes(&entry.token);
             batch.serials.insert(entry.serial.clone());
             batch.former_owners.extend(entry.token.owner.clone());
-            ControlFlow::Continue(())
-        })?;
+        }
         Ok(batch)
     }
 

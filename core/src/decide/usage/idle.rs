@@ -3,21 +3,18 @@
 use std::sync::Arc;
 
 use super::last_access::precision_seconds;
-use crate::record::{Key, LeaverMarkV1, LeaversV1, Record, TokenHead, TokenType, UsageV1};
+use crate::record::{LeaverMarkV1, LeaversV1, TokenHead, TokenType, UsageV1, key};
 use crate::settings::Settings;
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 
 #[must_use]
 pub fn job_state(state: &dyn StateRead) -> Arc<LeaversV1> {
-    match state.stored(&Key::Leavers) {
-        Some(Record::Leavers(job)) => job,
-        _ => Arc::default(),
-    }
+    state.stored(&key::Leavers).unwrap_or_default()
 }
 
 pub(crate) fn stored_mark(state: &dyn StateRead, serial: &str) -> Option<LeaverMarkV1> {
-    let Record::LeaverMark(mark) = state.stored(&Key::LeaverMark(serial.into()))? else { return None };
+    let mark = state.stored(&key::LeaverMark(serial.into()))?;
     Some(mark)
 }
 

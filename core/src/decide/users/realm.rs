@@ -18,7 +18,7 @@ use crate::decision::facts::LongList;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::MANAGE_TOKEN;
-use crate::record::{IndexKey, Key, RealmV1, Record};
+use crate::record::{IndexKey, Key, RealmV1, key};
 use crate::settings::DEFAULT_REALM;
 use crate::settings::user_lookup::first_resolver_key;
 use crate::state::serials;
@@ -136,7 +136,7 @@ impl Request for SetRealm {
                 check_loadable(cx, source.clone())?;
             }
         }
-        cx.view.put(Key::Realm(name.clone()), Record::Realm(Arc::new(RealmV1 { resolvers })));
+        cx.view.put(key::Realm(name.clone()), RealmV1 { resolvers });
         if configuration.settings.default_realm().is_none() && name.as_str() != ADMIN_REALM {
             set_plaintext_setting(cx, DEFAULT_REALM, name.as_str());
         }

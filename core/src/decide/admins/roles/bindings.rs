@@ -13,7 +13,7 @@ use crate::decision::Stop;
 use crate::decision::availability::Availability;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::record::{BoundAccount, Key, NamedRoleV1, Record, RoleBindingV1, RoleBindingsV1};
+use crate::record::{BoundAccount, Key, NamedRoleV1, RoleBindingV1, RoleBindingsV1, key};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::{ResolverSpec, UserEntry, UserId};
 
@@ -22,10 +22,7 @@ const BINDINGS_MAX: usize = 5000;
 
 /// Returns the bindings, including those of the current request.
 pub(super) fn load(cx: &mut Context<'_>) -> Arc<RoleBindingsV1> {
-    match cx.view.get(&Key::RoleBindings) {
-        Some(Record::RoleBindings(bindings)) => bindings,
-        _ => Arc::default(),
-    }
+    cx.view.get(&key::RoleBindings).unwrap_or_default()
 }
 
 fn update(cx: &mut Context<'_>, change: impl FnOnce(&mut BTreeMap<NamedRoleV1, RoleBindingV1>)) {
@@ -45,7 +42,7 @@ fn update(cx: &mut Context<'_>, change: impl FnOnce(&mut BTreeMap<NamedRoleV1, R
             roles.remove(key);
         }
     }
-    cx.view.put(Key::RoleBindings, Record::RoleBindings(Arc::new(RoleBindingsV1 { roles })));
+    cx.view.put(key::RoleBindings, RoleBindingsV1 { roles });
 }
 
 /// Binds a role. Local administrators and API keys need no binding while they exist, so their `account` is `None`.

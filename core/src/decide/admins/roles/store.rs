@@ -1,7 +1,5 @@
 //! Writes and deletes the policies of roles.
 
-use std::sync::Arc;
-
 use tessera_texts::text;
 
 use super::bindings;
@@ -13,7 +11,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::policy::{Policy, PolicySet, Scope, Subject};
-use crate::record::{BoundAccount, Key, PolicyV1, Record};
+use crate::record::{BoundAccount, Key, PolicyV1, key};
 use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::user::{PolicyName, RealmName};
 
@@ -140,7 +138,7 @@ pub(crate) fn keep_existing_permissions(cx: &mut Context<'_>, except: Option<&Ho
 
 fn put_policies(cx: &mut Context<'_>, policies: impl IntoIterator<Item = (PolicyName, PolicyV1)>) {
     for (name, record) in policies {
-        cx.view.put(Key::Policy(name), Record::Policy(Arc::new(record)));
+        cx.view.put(key::Policy(name), record);
     }
     mark_modified(cx);
 }

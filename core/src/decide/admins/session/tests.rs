@@ -8,7 +8,7 @@ use crate::decide::fixtures::{root_admin, state_with_admins};
 use crate::decide::test_state::TestState;
 use crate::decision::Refusal;
 use crate::decision::facts::Answer;
-use crate::record::RealmV1;
+use crate::record::{RealmV1, Record};
 use crate::user::RealmName;
 
 fn login(login: &str, password: &str) -> AdminLogin {

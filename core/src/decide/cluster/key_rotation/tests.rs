@@ -124,7 +124,7 @@ fn secret_write_conflicts_with_key_switch() {
     state.run(&SwitchKey { to: KeyId(2) }).unwrap();
     let conflict = state.apply(stale_txn);
     assert!(
-        matches!(&conflict, Outcome::Conflict(Dependency::Record(key), _) if *key == key_check_record_key()),
+        matches!(&conflict, Outcome::Conflict(Dependency::Record(key), _) if *key == key_check_record_key().into()),
         "{conflict:?}"
     );
 }

@@ -1,10 +1,9 @@
 //! How subjects are derived and stored. Applications keep the results, so no derivation may ever change.
 
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::context::Context;
-use crate::record::{Key, OidcSubjectV1, Record, SubjectHolder};
+use crate::record::{OidcSubjectV1, SubjectHolder, key};
 use crate::resolver::resolver_name::parse_spec;
 use crate::secret::hmac_sha256;
 use crate::text::base64url;
@@ -33,12 +32,6 @@ pub(super) fn successor(cx: &mut Context<'_>) -> [u8; 16] {
     cx.random.bytes()
 }
 
-/// Records no precondition.
-fn peek(cx: &mut Context<'_>, key: &Key) -> Option<OidcSubjectV1> {
-    let record = cx.view.peek(key)?;
-    if let Record::OidcSubject(subject) = record { Some(Arc::unwrap_or_clone(subject)) } else { None }
-}
-
 /// Identifies a resolver across renames. It changes only with the configuration, which is a precondition anyway.
 pub(super) struct Namespace {
     pub(super) id: [u8; 16],
@@ -48,12 +41,12 @@ pub(super) struct Namespace {
 }
 
 impl Namespace {
-    fn key(resolver: &ResolverSpec) -> Key {
-        Key::OidcSubject(resolver.as_str().into())
+    fn key(resolver: &ResolverSpec) -> key::OidcSubject {
+        key::OidcSubject(resolver.as_str().into())
     }
 
     pub(super) fn of(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Self {
-        let (id, epoch) = peek(cx, &Self::key(resolver)).map_or_else(
+        let (id, epoch) = cx.view.peek(&Self::key(resolver)).map_or_else(
             || (derive("oidc namespace", &[resolver.as_str().as_bytes()]), 0),
             |stored| (stored.id, stored.epoch),
         );
@@ -66,7 +59,7 @@ impl Namespace {
 
     /// Returns `None` if no subject can have been issued, so that other sites store nothing.
     pub(super) fn in_use(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Option<Self> {
-        (cx.view.configuration().has_oidc_applications() || peek(cx, &Self::key(resolver)).is_some())
+        (cx.view.configuration().has_oidc_applications() || cx.view.peek(&Self::key(resolver)).is_some())
             .then(|| Self::of(cx, resolver))
     }
 
@@ -80,25 +73,19 @@ impl Namespace {
             name: None,
             has_unchecked_token: false,
         };
-        if peek(cx, &key).as_ref() != Some(&record) {
-            cx.view.put(key, Record::OidcSubject(Arc::new(record)));
+        if cx.view.peek(&key).as_deref() != Some(&record) {
+            cx.view.put(key, record);
         }
     }
 
     pub(super) fn reusable_ids(&self, cx: &Context<'_>) -> Vec<UserId> {
         let (prefix, mut ids) = (base64url::encode(&self.id), Vec::new());
-        cx.view.untracked_state().scan(&Key::OidcSubject(prefix.as_str().into()), &mut |key, slot| {
-            let (Key::OidcSubject(text), Record::OidcSubject(subject)) = (key, &slot.record) else {
-                return ControlFlow::Break(());
-            };
-            let Some(id) = text.strip_prefix(prefix.as_str()).map(UserId::from) else {
-                return ControlFlow::Break(());
-            };
+        for (key, subject) in cx.view.untracked_state().records(key::OidcSubject(prefix.as_str().into())) {
+            let Some(id) = key.0.strip_prefix(prefix.as_str()).map(UserId::from) else { break };
             if subject.holder == SubjectHolder::Present && !self.account(&id).is_permanent {
                 ids.push(id);
             }
-            ControlFlow::Continue(())
-        });
+        }
         ids
     }
 
@@ -129,16 +116,16 @@ impl Account {
         Some(Namespace::in_use(cx, &owner.resolver)?.account(&owner.user_id))
     }
 
-    fn key(&self) -> Key {
-        Key::OidcSubject((base64url::encode(&self.namespace) + self.user_id.as_str()).into())
+    fn key(&self) -> key::OidcSubject {
+        key::OidcSubject((base64url::encode(&self.namespace) + self.user_id.as_str()).into())
     }
 
     pub(super) fn stored(&self, cx: &mut Context<'_>) -> Option<OidcSubjectV1> {
-        peek(cx, &self.key())
+        cx.view.peek(&self.key()).map(Arc::unwrap_or_clone)
     }
 
     pub(super) fn subject_of(&self, cx: &mut Context<'_>, login: &str) -> Option<[u8; 16]> {
-        let Record::OidcSubject(subject) = cx.view.get(&self.key())? else { return None };
+        let subject = cx.view.get(&self.key())?;
         (!self.is_in_doubt(&subject, hash_login(login))).then_some(subject.id)
     }
 
@@ -182,6 +169,6 @@ impl Account {
 
     /// Like [`Self::store`], without a precondition.
     pub(super) fn overwrite(&self, cx: &mut Context<'_>, subject: OidcSubjectV1) {
-        cx.view.put(self.key(), Record::OidcSubject(Arc::new(subject)));
+        cx.view.put(self.key(), subject);
     }
 }

@@ -10,7 +10,7 @@ use crate::decide::usage::limits::UsageLimits;
 use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::NO_FAILCOUNTER_FORWARDING;
-use crate::record::{Key, Record};
+use crate::record::key;
 use crate::token::apply_resync_update;
 use std::sync::Arc;
 
@@ -66,7 +66,7 @@ pub(crate) fn update_target(
         }
     }
     if usage != before {
-        cx.view.put(Key::Usage(target.serial.clone()), Record::Usage(usage));
+        cx.view.put(key::Usage(target.serial.clone()), usage);
     }
     Ok(())
 }

@@ -21,7 +21,7 @@ use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, FirstFactor, Key, Record, TokenType, TokenV1};
+use crate::record::{EntryPoint, FirstFactor, TokenType, TokenV1, key};
 use crate::token::ResyncUpdate;
 use crate::token::fido2::Assertion;
 
@@ -149,7 +149,7 @@ impl TokenChecker<'_> {
             }
             if let Some(changed) = candidate.token.token_type.rules().on_success(&candidate.token) {
                 candidate.token = Arc::new(changed);
-                cx.view.put(Key::Token(candidate.serial.clone()), Record::Token(candidate.token.clone()));
+                cx.view.put(key::Token(candidate.serial.clone()), candidate.token.clone());
             }
             cx.audit.success = true;
             cx.record_verified(&candidate.serial);
@@ -261,7 +261,7 @@ impl TokenChecker<'_> {
             None => {
                 if let Some(changed) = rules.on_wrong_answer(&candidate.token, settings, wrong_answers) {
                     candidate.token = Arc::new(changed);
-                    cx.view.put(Key::Token(candidate.serial.clone()), Record::Token(candidate.token.clone()));
+                    cx.view.put(key::Token(candidate.serial.clone()), candidate.token.clone());
                 }
             }
             Some(target) => {
@@ -288,8 +288,7 @@ impl TokenChecker<'_> {
         }
         let before = cx.view.usage(&candidate.serial);
         if before != candidate.usage {
-            let key = Key::Usage(candidate.serial.clone());
-            cx.view.put(key, Record::Usage(candidate.usage.clone()));
+            cx.view.put(key::Usage(candidate.serial.clone()), candidate.usage.clone());
         }
     }
 }
@@ -355,7 +354,7 @@ fn disable(cx: &mut Context<'_>, candidate: &mut CheckedToken) {
         Some(target) => change_token(cx, &target.serial, |token| token.active = false),
         None => {
             Arc::make_mut(&mut candidate.token).active = false;
-            cx.view.put(Key::Token(candidate.serial.clone()), Record::Token(candidate.token.clone()));
+            cx.view.put(key::Token(candidate.serial.clone()), candidate.token.clone());
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::decide::password::OtpFormat;
 use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
-use crate::record::{Key, Record, TokenV1};
+use crate::record::{TokenV1, key};
 use crate::token::{LoginModes, ResponseMode};
 use crate::user::Serial;
 
@@ -81,7 +81,7 @@ impl TokenChecker<'_> {
             // Sending a code may have changed the record since the token was checked.
             let mut usage = cx.view.usage(serial);
             lockout::record_failure(cx, user, (serial, &candidate.token), &mut usage)?;
-            cx.view.put(Key::Usage(serial.clone()), Record::Usage(usage));
+            cx.view.put(key::Usage(serial.clone()), usage);
             update_target(cx, user, candidate, &TargetUpdate::Failed)?;
             cx.note(&format!("token {serial}: the input counts as a wrong OTP"));
         }

@@ -3,14 +3,12 @@
 //! Older scripts set its class through `SMSProvider` or `EmailProvider`, and its configuration through
 //! `SMSProviderConfig` or `EmailProviderConfig`.
 
-use std::sync::Arc;
-
 use super::{DelProvider, ProviderParams, SetProvider, check_class};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
 use crate::decide::system::sealed_display::ciphertext;
 use crate::decision::{Refusal, Stop};
-use crate::record::{Channel, Key, ProviderV1, Record, SettingValue};
+use crate::record::{Channel, ProviderV1, SettingValue, key};
 use crate::secret::SecretText;
 use crate::settings::stored_key;
 use crate::user::{ProviderName, SettingKey};
@@ -77,10 +75,9 @@ fn set_class(cx: &mut Context<'_>, channel: Channel, class: &str) -> Result<(), 
     check_class(channel, class)?;
     // Fails if the provider is managed.
     provider_params(channel).stored(cx)?;
-    let key = Key::Provider(channel, IMPORTED_PROVIDER_NAME.into());
-    if let Some(Record::Provider(provider)) = cx.view.get(&key) {
-        let provider = ProviderV1 { class: class.into(), ..ProviderV1::clone(&provider) };
-        cx.view.put(key, Record::Provider(Arc::new(provider)));
+    let key = key::Provider(channel, IMPORTED_PROVIDER_NAME.into());
+    if let Some(provider) = cx.view.get(&key) {
+        cx.view.put(key, ProviderV1 { class: class.into(), ..ProviderV1::clone(&provider) });
     }
     set_plaintext_setting(cx, channel.config_key(), class);
     Ok(())
@@ -104,10 +101,7 @@ fn set_config(cx: &mut Context<'_>, channel: Channel, config: &str) -> Result<()
 
 /// Returns the provider class, including any change made earlier in this request.
 fn class(cx: &mut Context<'_>, channel: Channel) -> Option<String> {
-    let Some(Record::Setting(setting)) = cx.view.get(&Key::Setting(SettingKey::from(channel.config_key())))
-    else {
-        return None;
-    };
+    let setting = cx.view.get(&key::Setting(SettingKey::from(channel.config_key())))?;
     match &setting.value {
         SettingValue::Plain(class) => Some(class.to_string()),
         SettingValue::Secret(_) => None,

@@ -1,9 +1,8 @@
 //! Counts what depends on the public URL that is being replaced.
 
-use std::ops::ControlFlow;
-
 use crate::context::Context;
-use crate::record::{IndexKey, Key, SessionStage, TokenType};
+use crate::decide::stored::sessions;
+use crate::record::{IndexKey, SessionStage, SessionV1, TokenType};
 use crate::text::url::Url;
 
 /// A phone knows only the URL from its pairing, a passkey is bound to a domain, and a link has been sent.
@@ -19,14 +18,9 @@ pub(super) fn dependents(cx: &Context<'_>, old: &str, new: &str) -> Option<Strin
         count(TokenType::Push) + count(TokenType::Qr),
         if is_same_host { 0 } else { count(TokenType::Fido2) },
     );
-    let mut invitations = 0;
-    state.scan(&Key::Session("".into()), &mut |_, slot| {
-        let Some((session, _)) = slot.record.clone().into_session() else { return ControlFlow::Break(()) };
-        let session = session.base();
-        invitations +=
-            usize::from(session.stage == SessionStage::Invited && cx.facts.now < session.expires_at);
-        ControlFlow::Continue(())
-    });
+    let is_open =
+        |session: &SessionV1| session.stage == SessionStage::Invited && cx.facts.now < session.expires_at;
+    let invitations = sessions::all(state).filter(|session| is_open(session.base())).count();
     (phones + passkeys + invitations > 0).then(|| {
         format!(
             "keep serving {}://{}, because these may depend on it: phones: {phones}, passkeys: {passkeys}, open invitations: {invitations}",

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::record::{Key, Record, SinkCursorV1, SinkFailureV1, SinkFraming, SinkV1};
+use crate::record::{Key, Record, SinkCursorV1, SinkFailureV1, SinkFraming, SinkV1, key};
 use crate::state::StateRead;
 use crate::user::SinkName;
 
@@ -13,19 +13,14 @@ const MESSAGE_CHARS_MAX: usize = 500;
 /// Returns a sink's cursor. A restored cluster has none, so its sinks start at the first row of the new audit log.
 #[must_use]
 pub fn read(state: &dyn StateRead, name: &SinkName) -> Arc<SinkCursorV1> {
-    match state.stored(&Key::SinkCursor(name.clone())) {
-        Some(Record::SinkCursor(cursor)) => cursor,
-        _ => Arc::default(),
-    }
+    state.stored(&key::SinkCursor(name.clone())).unwrap_or_default()
 }
 
 /// Returns the framing to use, which is `Auto` only until a delivery has settled it.
 #[must_use]
 pub fn framing(state: &dyn StateRead, name: &SinkName, sink: &SinkV1) -> SinkFraming {
-    match state.stored(&Key::SinkFraming(name.clone())) {
-        Some(Record::SinkFraming(detected)) if sink.syslog.framing == SinkFraming::Auto => detected,
-        _ => sink.syslog.framing,
-    }
+    let detected = state.stored(&key::SinkFraming(name.clone()));
+    detected.filter(|_| sink.syslog.framing == SinkFraming::Auto).unwrap_or(sink.syslog.framing)
 }
 
 /// Creates and deletes cursors along with their sinks, whichever request wrote the sinks.
@@ -44,12 +39,11 @@ pub(crate) fn follow_sink_writes(cx: &mut Context<'_>) {
 }
 
 fn forget_outdated_framing(cx: &mut Context<'_>, name: &SinkName) {
-    let detecting_url = |record: Option<Record>| match record {
-        Some(Record::Sink(sink)) if sink.syslog.framing == SinkFraming::Auto => Some(sink.url.clone()),
-        _ => None,
+    let detecting_url = |sink: Option<Arc<SinkV1>>| {
+        sink.filter(|sink| sink.syslog.framing == SinkFraming::Auto).map(|sink| sink.url.clone())
     };
-    let key = Key::Sink(name.clone());
-    let before = detecting_url(cx.view.read(&key).map(|slot| slot.record));
+    let key = key::Sink(name.clone());
+    let before = detecting_url(cx.view.committed(&key));
     if before.is_some() && before != detecting_url(cx.view.get(&key)) {
         cx.view.delete(Key::SinkFraming(name.clone()));
     }
@@ -78,23 +72,20 @@ impl Request for AdvanceCursor {
             return Ok(());
         }
         if let (SinkFraming::Auto, Some(framing)) = (self.sink.syslog.framing, self.detected_framing) {
-            let key = Key::SinkFraming(self.name.clone());
+            let key = key::SinkFraming(self.name.clone());
             if cx.view.get(&key).is_none() {
-                cx.view.put(key, Record::SinkFraming(framing));
+                cx.view.put(key, framing);
             }
         }
-        let key = Key::SinkCursor(self.name.clone());
-        let stored = match cx.view.get(&key) {
-            Some(Record::SinkCursor(cursor)) => cursor,
-            _ => Arc::default(),
-        };
+        let key = key::SinkCursor(self.name.clone());
+        let stored = cx.view.get(&key).unwrap_or_default();
         let failure = self.problem.as_ref().map(|problem| SinkFailureV1 {
             since: stored.failure.as_ref().map_or(cx.facts.now, |failure| failure.since),
             message: problem.chars().take(MESSAGE_CHARS_MAX).collect(),
         });
         let cursor = SinkCursorV1 { position: self.position.max(stored.position), failure };
         if cursor != *stored {
-            cx.view.put(key, Record::SinkCursor(Arc::new(cursor)));
+            cx.view.put(key, cursor);
         }
         Ok(())
     }

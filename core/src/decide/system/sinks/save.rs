@@ -14,7 +14,7 @@ use crate::context::{Context, Request};
 use crate::decide::rights::require_sink_rights;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
+use crate::record::{Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1, key};
 use crate::secret::{Purpose, SecretText, constant_time_eq};
 use crate::settings::masking::{Syntax, mask, unmask};
 use crate::text::url::Url;
@@ -97,7 +97,7 @@ impl SetSink {
         }
         check_options(&sink, &destination)?;
         if stored.as_deref() != Some(&sink) {
-            cx.view.put(Key::Sink(name), Record::Sink(Arc::new(sink)));
+            cx.view.put(key::Sink(name), sink);
         }
         Ok((destination, generated))
     }
@@ -206,7 +206,7 @@ fn default_sink() -> SinkV1 {
 fn sink_count(cx: &mut Context<'_>) -> usize {
     let mut keys: BTreeSet<Key> = cx.view.configuration().sinks.keys().cloned().map(Key::Sink).collect();
     keys.extend(cx.view.written_keys().filter(|key| matches!(key, Key::Sink(_))).cloned());
-    keys.iter().filter(|key| cx.view.get(key).is_some()).count()
+    keys.into_iter().filter(|key| cx.view.get(key).is_some()).count()
 }
 
 fn set_secret(

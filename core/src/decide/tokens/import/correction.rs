@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::import::Device;
-use crate::record::{Key, Record, TokenType, TokenV1, token_info};
+use crate::record::{TokenType, TokenV1, key, token_info};
 use crate::user::Serial;
 
 pub(super) struct Correction {
@@ -55,7 +55,7 @@ impl Correction {
             usage.auto_resync = None;
             cx.view.put_usage(serial, usage);
         }
-        cx.view.put(Key::Token(serial.clone()), Record::Token(Arc::new(self.token.clone())));
+        cx.view.put(key::Token(serial.clone()), self.token.clone());
     }
 }
 

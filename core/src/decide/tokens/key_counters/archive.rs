@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::decide::otp_key::{KeyDigest, OtpKeys};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decision::Stop;
-use crate::record::{Key, Record, TokenV1, UsageV1, UsedOtpsV1};
+use crate::record::{TokenV1, UsageV1, UsedOtpsV1, key};
 use crate::secret::hmac_sha256;
 use crate::time::UnixMillis;
 use crate::token::{RestoreWindow, skipped_otps};
@@ -51,7 +51,7 @@ impl<'a> Holder<'a> {
     }
 
     /// The hash is stored, so its input must never change.
-    fn record_key(self, secret: &[u8], digest: &KeyDigest) -> Key {
+    fn record_key(self, secret: &[u8], digest: &KeyDigest) -> key::UsedOtps {
         let name = match self {
             Self::Serial(serial) => format!("serial\0{serial}"),
             // Without the resolver, whose name can change.
@@ -62,7 +62,7 @@ impl<'a> Holder<'a> {
         };
         let mut hash = BASE64URL_NOPAD.encode(&hmac_sha256(secret, &[digest, name.as_bytes()]));
         hash.truncate(HASH_CHARS);
-        Key::UsedOtps(hash.into())
+        key::UsedOtps(hash.into())
     }
 }
 
@@ -102,7 +102,7 @@ impl Archive {
                     }),
                 };
                 if stored != Some(merged) {
-                    cx.view.put(key, Record::UsedOtps(merged));
+                    cx.view.put(key, merged);
                 }
             }
         }
@@ -152,14 +152,14 @@ impl Archive {
         cx: &mut Context<'_>,
         holders: &[Holder<'_>],
         keys: &OtpKeys,
-    ) -> Result<Vec<(KeyDigest, Key)>, Stop> {
+    ) -> Result<Vec<(KeyDigest, key::UsedOtps)>, Stop> {
         let Some(secret) = self.secret(cx)? else { return Ok(Vec::new()) };
         let all = keys
             .digests
             .iter()
             .flat_map(|digest| holders.iter().map(|holder| (*digest, holder.record_key(secret, digest))));
         Ok(all
-            .filter(|(_, key)| cx.view.is_written(key) || cx.view.untracked_state().record(key).is_some())
+            .filter(|(_, key)| cx.view.is_written(key) || cx.view.untracked_state().stored(key).is_some())
             .collect())
     }
 
@@ -185,9 +185,6 @@ fn apply_pending_skip(
     skipped_otps::skip(token, &mut usage, window).ok().map(|()| usage)
 }
 
-fn read(cx: &mut Context<'_>, key: &Key) -> Option<UsedOtpsV1> {
-    match cx.view.get(key) {
-        Some(Record::UsedOtps(used)) if used.expires_at > cx.facts.now => Some(used),
-        _ => None,
-    }
+fn read(cx: &mut Context<'_>, key: &key::UsedOtps) -> Option<UsedOtpsV1> {
+    cx.view.get(key).filter(|used| used.expires_at > cx.facts.now)
 }

@@ -7,7 +7,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::users_by_id;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
-use crate::record::{IndexKey, Key, Record, TokenTrustV1};
+use crate::record::{IndexKey, Key, TokenTrustV1, key};
 use crate::state::StateRead;
 use crate::user::{Owner, ResolverSpec, Serial, UserId};
 
@@ -43,7 +43,7 @@ impl Request for RecordLogins {
         for (serial, owner) in self.serials.iter().zip(&owners) {
             if let Some(login) =
                 owner.as_ref().map_or(Some(""), |owner| logins.get(owner).map(String::as_str))
-                && let Some(Record::TokenTrust(record)) = cx.view.get(&Key::TokenTrust(serial.clone()))
+                && let Some(record) = cx.view.get(&key::TokenTrust(serial.clone()))
                 && record.login.is_none()
             {
                 store(cx, serial, TokenTrustV1 { login: Some(login.into()), ..TokenTrustV1::clone(&record) });

@@ -1,7 +1,6 @@
 //! Per-user revocation: `admin/endsessions` and blocking.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 pub use super::sessions::SignOutSummary;
 use super::sessions::{LinkScope, end_sessions_of_users};
@@ -13,11 +12,12 @@ use crate::decide::directory::user::{
 };
 use crate::decide::person::factor::confirmed_tokens;
 use crate::decide::rights::require_user;
+use crate::decide::stored::sessions;
 use crate::decide::tokens::pending::{EnrollmentOrigin, discard};
 use crate::decide::tokens::undo_journal;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{IndexKey, Key};
+use crate::record::IndexKey;
 use crate::state::serials;
 use crate::user::Owner;
 
@@ -64,13 +64,11 @@ pub(crate) fn or_last_known(cx: &mut Context<'_>, identified: UserResolution) ->
     };
     let mut accounts: BTreeSet<_> =
         all_accounts_named(cx, login).into_iter().map(|known| known.owner).collect();
-    cx.view.untracked_state().scan(&Key::Session("".into()), &mut |_, slot| {
-        let Some((session, _)) = slot.record.clone().into_session() else { return ControlFlow::Break(()) };
+    for session in sessions::all(cx.view.untracked_state()) {
         if session.base().login.to_lowercase() == login.to_lowercase() {
             accounts.insert(session.base().owner.clone());
         }
-        ControlFlow::Continue(())
-    });
+    }
     accounts.retain(|account| realms_of(cx, account).contains(realm));
     let Some(owner) = accounts.pop_first() else { return identified };
     cx.note("the user was identified by their last known login");

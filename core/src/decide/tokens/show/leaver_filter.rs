@@ -14,7 +14,7 @@ use crate::decide::usage::idle::{IdlePeriod, stored_mark};
 use crate::decision::availability::Availability;
 use crate::decision::{Refusal, Stop};
 use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{DirectoryProblem, Key, TokenHead, TokenType};
+use crate::record::{DirectoryProblem, Key, TokenHead, TokenType, key};
 use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::settings::leavers::parse_period;
 use crate::state::StateRead;
@@ -104,7 +104,7 @@ fn suspended_among<'a>(
             holders.extend(users.into_iter().map(|user| (user.account_in(&spec), user)));
         }
     }
-    let read = |cx: &Context<'_>, serial: &str| cx.view.peek(&Key::Token(serial.into()))?.into_token();
+    let read = |cx: &Context<'_>, serial: &str| cx.view.peek(&key::Token(serial.into()));
     let mut is_suspended = |serial: &str| {
         let Some(token) = read(cx, serial) else { return false };
         let holder = token.owner.as_ref().and_then(|owner| holders.get(owner));

@@ -13,7 +13,7 @@ use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;
 use crate::decision::facts::SerialPage;
 use crate::record::token_info::LOST;
-use crate::record::{InfoValue, Key, TokenHead, TokenInfo, TokenType, TokenV1, UsageV1};
+use crate::record::{InfoValue, Key, TokenHead, TokenInfo, TokenType, TokenV1, TypedKey, UsageV1, key};
 use crate::resolver::resolver_name::resolver_id;
 use crate::state::Slot;
 use crate::text::ascii_json::quoted;
@@ -183,7 +183,7 @@ pub(super) struct PageToken {
 impl PageToken {
     /// Returns `None` if the record in `slot` does not hold a token.
     pub(super) fn new(serial: &Serial, slot: Slot) -> Option<Self> {
-        Some(Self { serial: serial.clone(), created: slot.created, token: slot.record.into_token()? })
+        Some(Self { serial: serial.clone(), created: slot.created, token: key::Token::value(slot.record)? })
     }
 }
 

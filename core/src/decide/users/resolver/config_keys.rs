@@ -16,7 +16,7 @@ use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::context::Context;
 use crate::decide::directory::{resolver_history, subject};
 use crate::decision::{Refusal, Stop};
-use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
+use crate::record::{Parameter, ResolverKind, ResolverV1, key};
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Purpose, constant_time_eq};
 use crate::settings::masking::{Syntax, unmask};
@@ -89,7 +89,7 @@ impl ResolverField {
         }) {
             self.check_not_in_use(cx, &before, "this would change the user IDs; use system/setResolver")?;
         }
-        cx.view.put(Key::Resolver(self.name.clone()), Record::Resolver(Arc::new(after)));
+        cx.view.put(key::Resolver(self.name.clone()), after);
         Ok(())
     }
 
@@ -102,12 +102,12 @@ impl ResolverField {
         }
         self.check_not_in_use(cx, &before, "belongs to a resolver that is still used by a realm")?;
         self.clear_secrets(&before, &mut after);
-        let key = Key::Resolver(self.name.clone());
+        let key = key::Resolver(self.name.clone());
         if after.parameters.is_empty() {
             subject::follow_deleted_resolver(cx, &spec(self.kind, self.name.as_str()));
             cx.view.delete(key);
         } else {
-            cx.view.put(key, Record::Resolver(Arc::new(after)));
+            cx.view.put(key, after);
         }
         Ok(())
     }
@@ -121,15 +121,12 @@ impl ResolverField {
         if self.kind.is_http() {
             return Err(self.refusal("use system/setResolver to change this type of resolver"));
         }
-        match cx.view.get(&Key::Resolver(self.name.clone())) {
-            Some(Record::Resolver(stored)) if stored.readonly => {
-                Err(self.refusal("a managed resolver can only be renamed"))
-            }
-            Some(Record::Resolver(stored)) if stored.kind != self.kind => {
+        match cx.view.get(&key::Resolver(self.name.clone())) {
+            Some(stored) if stored.readonly => Err(self.refusal("a managed resolver can only be renamed")),
+            Some(stored) if stored.kind != self.kind => {
                 Err(self.refusal("name is used by a resolver of another type"))
             }
-            Some(Record::Resolver(stored)) => Ok(Some(stored)),
-            Some(_) | None => Ok(None),
+            stored => Ok(stored),
         }
     }
 

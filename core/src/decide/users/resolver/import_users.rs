@@ -16,7 +16,7 @@ use crate::import::managed_users::{IGNORE_CASE, ManagedUser, USERS, UserDiff, se
 use crate::import::normalize::is_formatted_number;
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Parameter, Record, ResolverKind, ResolverV1};
+use crate::record::{Parameter, ResolverKind, ResolverV1, key};
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, Purpose, SealError};
 use crate::user::user_input::to_nfc;
@@ -99,7 +99,7 @@ impl ImportUsers {
         let mut parameters = BTreeMap::from([(Box::from(USERS), Parameter::Secret(sealed))]);
         parameters.extend(ignores_case.then(|| (IGNORE_CASE.into(), Parameter::Plain("True".into()))));
         let definition = ResolverV1 { kind: ResolverKind::Sql, parameters, readonly: true };
-        cx.view.put(Key::Resolver(self.resolver.clone()), Record::Resolver(Arc::new(definition)));
+        cx.view.put(key::Resolver(self.resolver.clone()), definition);
         mark_modified(cx);
         Ok(())
     }

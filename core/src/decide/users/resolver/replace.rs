@@ -6,7 +6,6 @@ mod conditions;
 mod differences;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use tessera_texts::text;
 
@@ -24,7 +23,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
 use crate::policy::condition::user_list::format_group;
 use crate::policy::role::{Assignment, Holder};
-use crate::record::{ApplicationV1, BoundAccount, GroupV1, Key, PolicyV1, RealmV1, Record};
+use crate::record::{ApplicationV1, BoundAccount, GroupV1, Key, PolicyV1, RealmV1, key};
 use crate::resolver::resolver_name::name_of;
 use crate::settings::organizations::organization_key;
 use crate::user::{RealmName, ResolverSpec};
@@ -136,7 +135,7 @@ fn switch_realms(cx: &mut Context<'_>, from: &ResolverSpec, to: &ResolverSpec) -
     {
         let others = realm.resolvers.iter().filter(|spec| *spec != to);
         let resolvers = others.map(|spec| if spec == from { to } else { spec }.clone()).collect();
-        cx.view.put(Key::Realm(name.clone()), Record::Realm(Arc::new(RealmV1 { resolvers })));
+        cx.view.put(key::Realm(name.clone()), RealmV1 { resolvers });
         switched.push(name.clone());
     }
     switched
@@ -185,7 +184,7 @@ fn switch_policies(
         let after = translator.column(cx, before, &subject)?;
         if let Some(user) = &after {
             let record = PolicyV1 { user: user.as_str().into(), ..PolicyV1::clone(&policy.record) };
-            cx.view.put(Key::Policy(policy.name.clone()), Record::Policy(Arc::new(record)));
+            cx.view.put(key::Policy(policy.name.clone()), record);
             done.policies.push(policy.name.to_string());
         }
         let is_for_administrators = policy.scope.is_some_and(Scope::applies_to_administrators);

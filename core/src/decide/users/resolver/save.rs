@@ -21,7 +21,7 @@ use crate::decision::facts::{Answer, Question};
 use crate::decision::{Defect, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::condition::user::with_resolver_renamed;
-use crate::record::{Key, Parameter, PolicyV1, RealmV1, Record, ResolverKind, ResolverV1};
+use crate::record::{Key, Parameter, PolicyV1, RealmV1, ResolverKind, ResolverV1, key};
 use crate::resolver::failure::ResolverFailure;
 use crate::resolver::resolver_name::{
     KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, is_active_directory, name_of,
@@ -104,7 +104,7 @@ impl Request for SetResolver {
                 cx.view.delete(Key::Resolver(old_name));
             }
         }
-        cx.view.put(Key::Resolver(name), Record::Resolver(definition));
+        cx.view.put(key::Resolver(name), definition);
         mark_modified(cx);
         Ok(())
     }
@@ -235,7 +235,7 @@ fn rewrite_realms(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) 
     for (name, realm) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(old)) {
         let rename = |spec: &ResolverSpec| if spec == old { new.clone() } else { spec.clone() };
         let resolvers = realm.resolvers.iter().map(rename).collect();
-        cx.view.put(Key::Realm(name.clone()), Record::Realm(Arc::new(RealmV1 { resolvers })));
+        cx.view.put(key::Realm(name.clone()), RealmV1 { resolvers });
     }
 }
 
@@ -254,7 +254,7 @@ fn rewrite_policies(cx: &mut Context<'_>, old: &str, new: &str) {
     for policy in cx.view.configuration().policies.iter().filter(|policy| policy.role.is_none()) {
         if let Some(user) = with_resolver_renamed(&policy.record.user, old, new) {
             let record = PolicyV1 { user: user.into(), ..PolicyV1::clone(&policy.record) };
-            cx.view.put(Key::Policy(policy.name.clone()), Record::Policy(Arc::new(record)));
+            cx.view.put(key::Policy(policy.name.clone()), record);
         }
     }
 }
