@@ -63,12 +63,7 @@ async fn gettoken_must_be_enabled_on_the_node_and_in_the_config() {
     assert_eq!((&otp_list["shift"], &otp_list["timeStepping"]), (&json!(0), &json!(60)));
     for (step, entry) in otp_list["otp"].as_object().unwrap() {
         let seconds = step.parse::<u64>().unwrap() * 60;
-        let time =
-            tessera_core::time::DateTime::from_unix(tessera_core::time::UnixMillis::from_seconds(seconds));
-        let minute = format!(
-            "{:04}-{:02}-{:02} {:02}:{:02}:00",
-            time.year, time.month, time.day, time.hour, time.minute
-        );
+        let minute = tessera_core::time::UnixMillis::from_seconds(seconds).format("%F %H:%M:00");
         assert_eq!(entry["time"], Value::from(minute));
         assert_eq!(entry["otpval"].as_str().unwrap().len(), 6);
     }

@@ -2,8 +2,8 @@
 
 use tessera_api_http::call::Call;
 use tessera_core::audit::search::timestamp;
+use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
-use tessera_core::time::{DateTime, UnixMillis};
 
 use crate::components::Timestamp;
 use crate::components::timestamp::RelativeDay;
@@ -39,12 +39,8 @@ pub(crate) fn format_timestamp(call: &Call, at: UnixMillis) -> Timestamp {
 
 /// Parses a `datetime-local` value (`2026-12-31T23:59`) as UTC and returns Unix seconds.
 pub(crate) fn utc_seconds(text: &str) -> Option<u64> {
-    let (date, time) = text.split_once('T')?;
-    let mut parts = date.split('-').map(|part| part.parse().ok());
-    let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
-    let mut parts = time.split(':').map(|part| part.parse().ok());
-    let (hour, minute) = (parts.next()??, parts.next()??);
-    Some(DateTime { year, month, day, hour, minute, second: 0 }.to_unix()?.seconds())
+    let at = UnixMillis::parse("%FT%H:%M", text).or_else(|| UnixMillis::parse("%FT%T%.f", text))?;
+    Some(at.seconds() / 60 * 60)
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use tessera_core::policy::catalogue::authorization::{
 use tessera_core::policy::{Directory, Identity, PolicySet, Subject};
 use tessera_core::record::PolicyV1;
 use tessera_core::time::UnixMillis;
-use tessera_core::time::time_zone::WallTime;
+use tessera_core::time::time_zone::Zone;
 use tessera_core::user::{PolicyName, UserEntry};
 
 use crate::timing::{measure, print_header, print_row};
@@ -107,7 +107,7 @@ pub(crate) fn run() {
         client: Some(IpAddr::V4(Ipv4Addr::new(10, 2, 3, 4))),
         nas: None,
         is_client_unreadable: false,
-        time: Some(WallTime::from_unix(UnixMillis(1_795_293_000_000))),
+        time: Some(Zone::default().wall_time(UnixMillis(1_795_293_000_000))),
     };
     print_header(&["With 1,000 policies", "Time"]);
     let cases: [(&str, PolicyGenerator, usize); 3] = [

@@ -2,15 +2,17 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use tessera_core::time::{DateTime, UnixMillis};
+use tessera_core::time::UnixMillis;
 
 use crate::exit::UsageError;
 use crate::output;
 
 /// The accepted formats, for error messages.
 const FORMAT_HINT: &str = "a time such as 2026-12-31, '2026-12-31 23:59', today or yesterday";
-const MONTHS: [&str; 12] =
-    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+const DATES: [&str; 4] = ["%F", "%a, %d %b %Y", "%d/%m/%y", "%d/%m/%Y"];
+/// What may follow a date, and the ISO format of the same precision.
+const TIMES: [(&str, &str); 5] =
+    [("", "%F"), (" %H:%M", "%FT%H:%M"), ("T%H:%M", "%FT%H:%M"), (" %T", "%FT%T"), ("T%T", "%FT%T")];
 
 /// A timestamp that keeps the precision of its input: day, minute, second or fraction of a second.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,39 +34,27 @@ impl Timestamp {
 
     fn read(text: &str, now: UnixMillis) -> Option<Self> {
         const DAY: u64 = 86_400;
-        let day = |seconds| {
-            let at = DateTime::from_unix(UnixMillis::from_seconds(seconds));
-            Self::new(DateTime { hour: 0, minute: 0, second: 0, ..at }, "%F", "")
-        };
+        let day = |seconds| Self::new(UnixMillis::from_seconds(seconds / DAY * DAY), "%F");
         let text = text.trim();
         let text =
             [" UTC", " GMT", "+00:00", "Z"].iter().find_map(|zone| text.strip_suffix(zone)).unwrap_or(text);
         match text {
-            "today" => return day(now.seconds()),
-            "yesterday" => return day(now.seconds().checked_sub(DAY)?),
+            "today" => return Some(day(now.seconds())),
+            "yesterday" => return now.seconds().checked_sub(DAY).map(day),
             _ => {}
         }
-        let (start, time) = parse_date(text)?;
-        let Some(time) = time else { return Self::new(start, "%F", "") };
-        let (time, fraction) = time.split_once('.').map_or((time, None), |(time, rest)| (time, Some(rest)));
-        let mut parts = time.split(':').map(number);
-        let (hour, minute) = (parts.next()??, parts.next()??);
-        let second = parts.next();
-        let pattern = if second.is_some() { "%FT%T" } else { "%FT%H:%M" };
-        let at = DateTime { hour, minute, second: second.unwrap_or(Some(0))?, ..start };
-        match fraction {
-            _ if parts.next().is_some() => None,
-            None => Self::new(at, pattern, ""),
-            Some(digits) if second.is_some() && number(digits).is_some() => {
-                Self::new(at, pattern, &format!(".{digits}"))
-            }
-            Some(_) => None,
+        if let Some((whole, digits)) = text.split_once('.') {
+            let second = Self::read(whole, now).filter(|second| second.iso.matches(':').count() == 2)?;
+            let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+            return is_number.then(|| Self { iso: format!("{}.{digits}", second.iso), ..second });
         }
+        let mut formats =
+            DATES.iter().flat_map(|date| TIMES.map(|(time, iso)| (format!("{date}{time}"), iso)));
+        formats.find_map(|(pattern, iso)| Some(Self::new(UnixMillis::parse(&pattern, text)?, iso)))
     }
 
-    fn new(at: DateTime, pattern: &'static str, fraction: &str) -> Option<Self> {
-        let start = at.to_unix()?;
-        Some(Self { start, iso: start.format(pattern) + fraction })
+    fn new(start: UnixMillis, pattern: &'static str) -> Self {
+        Self { start, iso: start.format(pattern) }
     }
 
     /// Returns the date part, such as `2026-11-21`.
@@ -91,36 +81,6 @@ impl Timestamp {
     pub(super) fn pattern(&self) -> String {
         format!("{}*", self.iso)
     }
-}
-
-/// Parses digits only; `str::parse` alone would accept `+5`.
-fn number(text: &str) -> Option<u64> {
-    text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok())?
-}
-
-/// Parses the leading date and returns it with the remaining text.
-fn parse_date(text: &str) -> Option<(DateTime, Option<&str>)> {
-    let midnight = |year, month, day| DateTime { year, month, day, hour: 0, minute: 0, second: 0 };
-    if let Some((_, text)) = text.split_once(", ") {
-        let mut parts = text.splitn(4, ' ');
-        let day = number(parts.next()?)?;
-        let month = parts.next()?;
-        let month = (1..).zip(MONTHS).find(|(_, name)| *name == month)?.0;
-        return Some((midnight(number(parts.next()?)?, month, day), parts.next()));
-    }
-    let (date, time) = match text.split_once([' ', 'T']) {
-        Some((date, time)) => (date, Some(time)),
-        None => (text, None),
-    };
-    let parts = |separator| -> Option<[u64; 3]> {
-        date.split(separator).map(number).collect::<Option<Vec<_>>>()?.try_into().ok()
-    };
-    if let Some([day, month, year]) = parts('/') {
-        // Two-digit years come from the server and are always in this century.
-        return Some((midnight(if year < 100 { 2000 + year } else { year }, month, day), time));
-    }
-    let [year, month, day] = parts('-')?;
-    Some((midnight(year, month, day), time))
 }
 
 /// Reformats a server timestamp as `2026-11-21 20:33`. Other text is returned unchanged.

@@ -9,7 +9,7 @@ use serde_json::Value;
 use tessera_client::{CheckRequest, Client, InitRequest, Secret, TokenSelector, Verdict};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::{dpw, hotp::Hotp, motp::Motp};
-use tessera_core::time::{DateTime, UnixMillis};
+use tessera_core::time::UnixMillis;
 
 use crate::dev::{PASSWORD, json};
 use crate::dev_cluster::{DevCluster, SEED};
@@ -117,7 +117,7 @@ fn devices() -> Vec<Device> {
     let totp = Hotp::new(b"12345678901234567890", HashAlgorithm::Sha1, 6).unwrap();
     let motp = Motp::new(b"0123456789abcdef", b"6666", 6).unwrap();
     let day = || {
-        let today = DateTime::from_unix(UnixMillis::from_seconds(seconds()));
+        let today = UnixMillis::from_seconds(seconds());
         Response::from(dpw::code(b"12341234123412341234123412341234", today, 6).unwrap().as_str())
     };
     let hotp = || responses_from_list(HOTP_CODES.map(Response::from));

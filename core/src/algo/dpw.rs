@@ -3,20 +3,20 @@
 use data_encoding::HEXLOWER;
 use md5::{Digest, Md5};
 
-use crate::time::DateTime;
+use crate::time::UnixMillis;
 
 /// Supported password lengths. The maximum is the length of an MD5 digest in hex.
 pub const DIGITS: std::ops::RangeInclusive<u32> = 1..=32;
 
-/// Returns the password for `date`, or `None` if `digits` is out of range.
+/// Returns the password for the UTC day of `date`, or `None` if `digits` is out of range.
 ///
 /// The last `digits` hex digits of `MD5(key || date)` are parsed as a number, and its last `digits` decimal digits form
 /// the password. If the number is shorter, only its last `digits - length` digits are kept and zero-padded. This is
 /// odd, but it matches the devices and the published values.
 #[must_use]
-pub fn code(key: &[u8], date: DateTime, digits: u32) -> Option<String> {
+pub fn code(key: &[u8], date: UnixMillis, digits: u32) -> Option<String> {
     let digits = usize::try_from(digits).ok().filter(|_| DIGITS.contains(&digits))?;
-    let date = format!("{:02}{:02}{:02}", date.day, date.month, date.year % 100);
+    let date = date.format("%d%m%y");
     let hex = HEXLOWER.encode(&Md5::new().chain_update(key).chain_update(date).finalize());
     let number = u128::from_str_radix(hex.get(hex.len().checked_sub(digits)?..)?, 16).ok()?;
     let decimal = number.to_string();
@@ -29,8 +29,8 @@ pub fn code(key: &[u8], date: DateTime, digits: u32) -> Option<String> {
 mod tests {
     use super::*;
 
-    fn day(year: u64, month: u64, day: u64) -> DateTime {
-        DateTime { year, month, day, hour: 12, minute: 0, second: 0 }
+    fn day(year: u64, month: u64, day: u64) -> UnixMillis {
+        UnixMillis::parse("%F", &format!("{year}-{month}-{day}")).unwrap()
     }
 
     /// The fifth test value, 84466, covers the case where the computed number has fewer digits than the password

@@ -17,7 +17,7 @@ use crate::audit::event_type::{self, EventType};
 use crate::audit::login_outcome::LoginResult;
 use crate::audit::reason::FailureReason;
 use crate::record::SinkFormat;
-use crate::time::{DateTime, UnixMillis};
+use crate::time::UnixMillis;
 
 /// Raised only if a field is removed or changes its meaning.
 pub const SCHEMA_VERSION: u32 = 1;
@@ -125,8 +125,7 @@ struct Timestamp(UnixMillis);
 
 impl fmt::Display for Timestamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let DateTime { year, month, day, hour, minute, second } = DateTime::from_unix(self.0);
-        write!(f, "{year}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{:03}Z", self.0.0 % 1000)
+        write!(f, "{:.3}Z", self.0.to_civil())
     }
 }
 

@@ -8,7 +8,7 @@ use tessera_texts::{Text, text};
 
 use crate::record::{OwnerHead, TokenType};
 use crate::state::StateRead;
-use crate::time::{DateTime, UnixMillis};
+use crate::time::UnixMillis;
 
 const BEGIN_MARKER: &str = "-----BEGIN LICENSE-----";
 const END_MARKER: &str = "-----END LICENSE-----";
@@ -154,24 +154,8 @@ fn last_day(text: &str, installed_at: UnixMillis) -> Option<Option<u64>> {
         let days: u64 = days.parse().ok()?;
         return Some(Some((installed_at.seconds() / SECONDS_PER_DAY).checked_add(days)?));
     }
-    let parts: Vec<&str> = text.split(['.', '/', '-']).collect();
-    let [first, second, third] = parts.as_slice() else { return None };
-    let (year, month, day) = match text.chars().find(|c| !c.is_ascii_digit())? {
-        '.' => (third, second, first),
-        '/' => (third, first, second),
-        '-' => (first, second, third),
-        _ => return None,
-    };
-    let number = |text: &str| text.parse::<u64>().ok();
-    let date = DateTime {
-        year: number(year)?,
-        month: number(month)?,
-        day: number(day)?,
-        hour: 0,
-        minute: 0,
-        second: 0,
-    };
-    Some(Some(date.to_unix()?.seconds() / SECONDS_PER_DAY))
+    let date = ["%d.%m.%Y", "%m/%d/%Y", "%F"].iter().find_map(|pattern| UnixMillis::parse(pattern, text))?;
+    Some(Some(date.seconds() / SECONDS_PER_DAY))
 }
 
 /// Counts the tokens or users that `volume` applies to.

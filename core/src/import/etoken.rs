@@ -2,7 +2,7 @@
 
 use super::notes::ImportNotes;
 use super::{Device, ImportError, LINE_MAX, ParsedTokens, Row, normalize, numbered_lines};
-use crate::time::DateTime;
+use crate::time::UnixMillis;
 
 /// Parses a DAT file. `start_date` is the epoch for devices that do not use Unix time.
 pub fn parse(text: &str, start_date: &str) -> Result<ParsedTokens, ImportError> {
@@ -163,22 +163,10 @@ pub fn parse_start_date(text: &str) -> Option<i64> {
         return Some(YEAR_2000);
     }
     let (date, time) = text.split_once(['+', ' ', 'T']).unwrap_or((text, "0:00"));
-    let numbers = |text: &str, separator: char| -> Option<Vec<u64>> {
-        text.split(separator).map(|part| part.parse().ok()).collect()
-    };
-    let (year, month, day) = ['.', '-', '/'].into_iter().find_map(|separator| {
-        match (numbers(date, separator)?.as_slice(), separator) {
-            (&[year, month, day], _) if year >= 1000 => Some((year, month, day)),
-            (&[day, month, year], '.') if year >= 1000 => Some((year, month, day)),
-            _ => None,
-        }
-    })?;
-    let (hour, minute, second) = match numbers(time, ':')?.as_slice() {
-        [hour, minute] => (*hour, *minute, 0),
-        [hour, minute, second] => (*hour, *minute, *second),
-        _ => return None,
-    };
-    let instant = DateTime { year, month, day, hour, minute, second }.to_unix()?;
+    let parse =
+        |patterns: &[&str], text: &str| patterns.iter().find_map(|pattern| UnixMillis::parse(pattern, text));
+    let day = parse(&["%Y.%m.%d", "%F", "%Y/%m/%d", "%d.%m.%Y"], date)?;
+    let instant = parse(&["%F %H:%M", "%F %T"], &format!("{} {time}", day.format("%F")))?;
     i64::try_from(instant.seconds()).ok()
 }
 

@@ -5,7 +5,7 @@ use std::fmt;
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 
-use crate::time::{DateTime, UnixMillis};
+use crate::time::UnixMillis;
 
 /// The rows `first..=last` are lost. The record pins the rows on both sides, so that the gap cannot grow and they cannot
 /// change unnoticed. It does not prove that they were genuine when it was made.
@@ -58,10 +58,7 @@ impl AuditGapV1 {
 
 impl fmt::Display for AuditGapV1 {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let time = |at| {
-            let DateTime { year, month, day, hour, minute, second } = DateTime::from_unix(at);
-            format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
-        };
+        let time = |at: UnixMillis| at.format("%F %T");
         let since = self.since.map_or_else(|| "before".to_owned(), |since| format!("{} to", time(since)));
         write!(f, "rows {} to {} are lost ({since} {} UTC); ", self.first, self.last, time(self.until))?;
         if self.unsigned_from < self.first {

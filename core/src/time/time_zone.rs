@@ -6,7 +6,7 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use crate::time::{DateTime, UnixMillis};
+use crate::time::UnixMillis;
 
 /// A time zone, UTC by default.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,6 +50,20 @@ impl Zone {
             (None, offset) if offset.seconds() == 0 => "UTC".to_owned(),
             (None, offset) => format!("UTC{offset}"),
         }
+    }
+
+    /// Converts midnight UTC to the start of the same date in this zone.
+    #[must_use]
+    pub fn midnight(&self, day: UnixMillis) -> UnixMillis {
+        let start = self.0.to_timestamp(day.to_civil());
+        start.map_or(day, |start| UnixMillis(start.as_millisecond().try_into().unwrap_or(0)))
+    }
+
+    /// Returns the start of the local day that includes `instant`.
+    #[must_use]
+    pub fn last_midnight(&self, instant: UnixMillis) -> UnixMillis {
+        let day = self.0.to_datetime(timestamp(instant)).start_of_day();
+        self.midnight(UnixMillis::from_civil(day).unwrap_or_default())
     }
 
     /// Converts a timestamp to local wall-clock time.
@@ -145,17 +159,6 @@ pub struct WallTime {
     /// Day of the week, 0 is Sunday.
     pub weekday: u64,
     pub year: u64,
-}
-
-impl WallTime {
-    /// Converts a timestamp to wall-clock time in UTC.
-    #[must_use]
-    pub fn from_unix(instant: UnixMillis) -> Self {
-        let DateTime { year, month, day, hour, minute, .. } = DateTime::from_unix(instant);
-        // 1970-01-01 was a Thursday.
-        let weekday = (instant.seconds() / 86_400 + 4) % 7;
-        Self { minute, hour, day, month, weekday, year }
-    }
 }
 
 #[cfg(test)]

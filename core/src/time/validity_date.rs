@@ -1,31 +1,19 @@
 //! LinOTP's date format for the validity period of a token.
 
-use crate::time::{DateTime, UnixMillis};
+use crate::time::UnixMillis;
+
+const FORMAT: &str = "%d/%m/%y %H:%M";
 
 /// Parses a validity date (`DD/MM/YY HH:MM`, UTC). As in POSIX, years 69 to 99 mean 1969 to 1999.
 #[must_use]
 pub fn parse_validity(text: &str) -> Option<UnixMillis> {
-    let (date, time) = text.trim().split_once(' ')?;
-    let mut parts = date.split('/');
-    let (day, month, year) = (number(parts.next()?)?, number(parts.next()?)?, number(parts.next()?)?);
-    let (hour, minute) = time.trim_start().split_once(':')?;
-    if parts.next().is_some() {
-        return None;
-    }
-    let year = if year >= 69 { 1900 + year } else { 2000 + year };
-    DateTime { year, month, day, hour: number(hour)?, minute: number(minute)?, second: 0 }.to_unix()
+    UnixMillis::parse(FORMAT, text.trim())
 }
 
 /// Formats a timestamp; the inverse of [`parse_validity`].
 #[must_use]
 pub fn format_validity(instant: UnixMillis) -> String {
-    instant.format("%d/%m/%y %H:%M")
-}
-
-/// Parses a number of one or two digits.
-fn number(text: &str) -> Option<u64> {
-    let plain = matches!(text.len(), 1 | 2) && text.bytes().all(|byte| byte.is_ascii_digit());
-    plain.then(|| text.parse().ok()).flatten()
+    instant.format(FORMAT)
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_DPW;
 use crate::secret::{SecretText, constant_time_eq};
-use crate::time::DateTime;
+
 use crate::token::UpcomingOtps;
 use crate::token::init::Init;
 
@@ -44,8 +44,7 @@ impl TokenRules for Dpw {
     /// Accepts today's password any number of times. The password changes at midnight UTC on every node.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
-        let today =
-            code(&seed, DateTime::from_unix(attempt.now), attempt.token.digits).ok_or(INVALID_DIGITS)?;
+        let today = code(&seed, attempt.now, attempt.token.digits).ok_or(INVALID_DIGITS)?;
         Ok(if constant_time_eq(today.as_bytes(), attempt.otp.as_bytes()) {
             Verification::Accepted(Proof::with_counter(1))
         } else {
@@ -56,7 +55,7 @@ impl TokenRules for Dpw {
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
         let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let value = |day: u32| {
-            let date = DateTime::from_unix(attempt.now.plus_seconds(u64::from(day) * DAY));
+            let date = attempt.now.plus_seconds(u64::from(day) * DAY);
             let password = code(&seed, date, attempt.token.digits).ok_or(INVALID_DIGITS)?;
             Ok((date, SecretText::new(password)))
         };

@@ -1,6 +1,6 @@
 //! Argument and result types of the `TokenRules` methods.
 
-use crate::time::{DateTime, UnixMillis};
+use crate::time::UnixMillis;
 
 use crate::algo::hotp::UnsupportedDigits;
 use crate::algo::motp::UnsupportedLength;
@@ -281,7 +281,7 @@ pub enum UpcomingOtps {
         length: u64,
     },
     /// Date and password, for daily-password tokens.
-    Days(Vec<(DateTime, SecretText)>),
+    Days(Vec<(UnixMillis, SecretText)>),
 }
 
 impl UpcomingOtps {

@@ -11,7 +11,7 @@ use sha1::Sha1;
 use tessera_core::algo::dpw;
 use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::secret::SecretText;
-use tessera_core::time::DateTime;
+use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{Init, SeedSource};
 
 use crate::state::TestState;
@@ -93,8 +93,7 @@ impl Harness {
     }
 
     fn day_password(&self, days_ago: u64) -> String {
-        let date = DateTime::from_unix(self.state.now).to_unix().unwrap().seconds() - days_ago * DAY;
-        let date = DateTime::from_unix(tessera_core::time::UnixMillis::from_seconds(date));
+        let date = UnixMillis::from_seconds(self.state.now.seconds() - days_ago * DAY);
         dpw::code(b"12341234123412341234123412341234", date, 6).unwrap()
     }
 

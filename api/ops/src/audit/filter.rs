@@ -14,8 +14,8 @@ use tessera_core::audit::source::SourceNote;
 use tessera_core::decide::admins::audit_access::RowsOfUser;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decision::Refusal;
-use tessera_core::time::time_zone::{self, WallTime, Zone};
-use tessera_core::time::{DateTime, UnixMillis};
+use tessera_core::time::UnixMillis;
+use tessera_core::time::time_zone::{self, Zone};
 use tessera_texts::text;
 
 use super::labels::{actions_matching, reasons_matching};
@@ -241,16 +241,13 @@ fn time_range(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<
     let unbounded = UnixMillis(u64::MAX);
     let begin = match search.time {
         TimeFilter::Any => UnixMillis(0),
-        TimeFilter::Today => midnight(
-            zone,
-            UnixMillis::from_seconds(local_seconds(zone, now.seconds()) / SECONDS_PER_DAY * SECONDS_PER_DAY),
-        ),
+        TimeFilter::Today => zone.last_midnight(now),
         TimeFilter::Week => days_ago(7),
         TimeFilter::Month => days_ago(30),
         TimeFilter::Custom => {
-            let first = parse_date(&search.from).map_or(UnixMillis(0), |day| midnight(zone, day));
+            let first = parse_date(&search.from).map_or(UnixMillis(0), |day| zone.midnight(day));
             let end = parse_date(&search.to)
-                .map_or(unbounded, |day| midnight(zone, day.plus_seconds(SECONDS_PER_DAY)));
+                .map_or(unbounded, |day| zone.midnight(day.plus_seconds(SECONDS_PER_DAY)));
             return first..end;
         }
     };
@@ -259,24 +256,7 @@ fn time_range(search: &Search, zone: &Zone, now: UnixMillis) -> std::ops::Range<
 
 /// Parses `YYYY-MM-DD` as midnight UTC.
 pub(crate) fn parse_date(text: &str) -> Option<UnixMillis> {
-    let mut parts = text.split('-').map(|part| part.parse().ok());
-    let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
-    let day = DateTime { year, month, day, hour: 0, minute: 0, second: 0 };
-    day.to_unix().filter(|_| parts.next().is_none())
-}
-
-/// Converts the Unix timestamp `at` to local wall-clock time, expressed in seconds as if that time were UTC.
-fn local_seconds(zone: &Zone, at: u64) -> u64 {
-    let WallTime { year, month, day, hour, minute, .. } = zone.wall_time(UnixMillis::from_seconds(at));
-    DateTime { year, month, day, hour, minute, second: 0 }.to_unix().map_or(0, UnixMillis::seconds)
-}
-
-/// Converts midnight UTC to the start of the same date in the site's time zone.
-fn midnight(zone: &Zone, day: UnixMillis) -> UnixMillis {
-    let target = day.seconds();
-    // The second step handles a DST change between local midnight and UTC midnight.
-    let step = |at: u64| (at + target).saturating_sub(local_seconds(zone, at));
-    UnixMillis::from_seconds(step(step(target)))
+    UnixMillis::parse("%F", text)
 }
 
 #[cfg(test)]

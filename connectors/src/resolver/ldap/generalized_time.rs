@@ -1,24 +1,19 @@
 //! Parses LDAP timestamps (RFC 4517, 3.3.13).
 
-use tessera_core::time::{DateTime, UnixMillis};
+use tessera_core::time::UnixMillis;
 
 /// Ignores fractions. Returns the start of 1970 for earlier times, and `None` if the text is malformed.
 pub(super) fn parse(text: &str) -> Option<UnixMillis> {
     let (local, zone) = text.split_at_checked(text.find(['Z', '+', '-'])?)?;
     let digits = local.split(['.', ',']).next().filter(|digits| matches!(digits.len(), 10 | 12 | 14))?;
-    // Minutes and seconds are optional.
     let pair = |text: &str, at: usize| {
         if at < text.len() { text.get(at..at + 2)?.parse::<u64>().ok() } else { Some(0) }
     };
-    let [century, year, month, day, hour, minute, second] =
-        [0, 2, 4, 6, 8, 10, 12].map(|at| pair(digits, at));
-    let year = century? * 100 + year?;
-    if year < 1970 {
+    if digits.get(..4)?.parse::<u16>().ok()? < 1970 {
         return Some(UnixMillis(0));
     }
-    let time =
-        DateTime { year, month: month?, day: day?, hour: hour?, minute: minute?, second: second?.min(59) }
-            .to_unix()?;
+    // Minutes and seconds are optional.
+    let time = UnixMillis::parse("%Y%m%d%H%M%S", &format!("{digits:0<14}"))?;
     let offset = (pair(zone, 1)? * 60 + pair(zone, 3)?) * 60_000;
     Some(UnixMillis(if zone.starts_with('-') { time.0 + offset } else { time.0.saturating_sub(offset) }))
 }

@@ -14,7 +14,7 @@ use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::settings::Settings;
-use crate::time::{DateTime, UnixMillis};
+use crate::time::UnixMillis;
 
 /// Setting that holds the hex-encoded file.
 const LICENSE_KEY: &str = "license";
@@ -176,9 +176,7 @@ fn format_date(day: UnixMillis) -> String {
 }
 
 fn parse_date(text: &str) -> Option<UnixMillis> {
-    let part = |range: std::ops::Range<usize>| text.get(range)?.parse::<u64>().ok();
-    let (day, month, year) = (part(0..2)?, part(2..4)?, 2000 + part(4..6)?);
-    DateTime { year, month, day, hour: 0, minute: 0, second: 0 }.to_unix()
+    UnixMillis::parse("%d%m%y", text)
 }
 
 #[cfg(test)]

@@ -30,8 +30,8 @@ use crate::policy::catalogue::enrollment::{LOST_TOKEN_PW_CONTENTS, LOST_TOKEN_PW
 use crate::policy::value::IntOrDuration;
 use crate::record::token_info::{self, FORWARD_SERIAL, REPLACED_METHODS};
 use crate::secret::{Purpose, SecretText, random};
+use crate::time::UnixMillis;
 use crate::time::validity_date::format_validity;
-use crate::time::{DateTime, UnixMillis};
 use crate::token::init::{Init, SeedSource};
 use crate::token::serial;
 use crate::user::{Serial, UserEntry};
@@ -315,8 +315,12 @@ fn expiry_time(validity: IntOrDuration, now: UnixMillis) -> Option<UnixMillis> {
         IntOrDuration::Seconds(seconds) => return Some(now.plus_seconds(seconds)),
         IntOrDuration::Int(days) => u64::try_from(days).unwrap_or(DEFAULT_DAYS),
     };
-    let day = DateTime::from_unix(now.plus_seconds(days.checked_mul(DAY)?));
-    DateTime { hour: 23, minute: 59, second: 0, ..day }.to_unix()
+    let day = now
+        .to_civil()
+        .date()
+        .checked_add(jiff::Span::new().try_days(i64::try_from(days).ok()?).ok()?)
+        .ok()?;
+    UnixMillis::from_civil(day.at(23, 59, 0, 0))
 }
 
 #[cfg(test)]

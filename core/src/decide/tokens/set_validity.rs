@@ -11,15 +11,15 @@ use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{InfoValue, TokenV1};
+use crate::time::UnixMillis;
 use crate::time::validity_date::format_validity;
-use crate::time::{DateTime, UnixMillis};
 use crate::user::Serial;
 
 /// The parameter value that removes a limit.
 const UNLIMITED: &str = "unlimited";
 
 /// Dates are stored with a two-digit year, in which 69 and above mean the 1900s.
-const VALID_YEARS: std::ops::RangeInclusive<u64> = 1970..=2068;
+const VALID_YEARS: std::ops::RangeInclusive<i16> = 1970..=2068;
 
 /// Maps parameter names to token info keys.
 const LIMITS: [(&str, &str); 4] = [
@@ -67,7 +67,7 @@ impl Limit {
         };
         let value = if key.starts_with("validity") {
             let instant = value.parse().map(UnixMillis::from_seconds).ok();
-            let instant = instant.filter(|at| VALID_YEARS.contains(&DateTime::from_unix(*at).year));
+            let instant = instant.filter(|at| VALID_YEARS.contains(&at.to_civil().year()));
             let instant =
                 instant.ok_or_else(|| invalid("a number of seconds since 1970, up to the year 2068"))?;
             InfoValue::Text(format_validity(instant).into())

@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::record::UsageV1;
 use crate::settings::{LastAccess, Settings};
-use crate::time::{DateTime, UnixMillis};
+use crate::time::UnixMillis;
 
 /// Returns the access time to record, if any.
 ///
@@ -14,9 +14,7 @@ pub(crate) fn access_time_to_record(settings: &Settings, now: UnixMillis) -> Opt
     match settings.last_access() {
         LastAccess::Off => None,
         LastAccess::Exact => Some(UnixMillis::from_seconds(now.seconds())),
-        LastAccess::Coarse(format) => {
-            FormatFields::parse(format)?.truncate(DateTime::from_unix(now)).to_unix()
-        }
+        LastAccess::Coarse(format) => FormatFields::parse(format)?.truncate(now),
     }
 }
 
@@ -98,22 +96,19 @@ impl FormatFields {
         (self.has_hour, self.minute, self.second) = (true, true, true);
     }
 
-    fn truncate(self, time: DateTime) -> DateTime {
-        let keep = |included: bool, value: u64, default: u64| if included { value } else { default };
+    fn truncate(self, time: UnixMillis) -> Option<UnixMillis> {
+        let time = time.to_civil();
+        let keep = |included: bool, value: i8, default: i8| if included { value } else { default };
         let hour = match (self.has_hour, self.hour12, self.am_pm) {
-            (true, ..) | (_, true, true) => time.hour,
-            (false, true, false) => time.hour % 12,
+            (true, ..) | (_, true, true) => time.hour(),
+            (false, true, false) => time.hour() % 12,
             (false, false, _) => 0,
         };
-        DateTime {
-            // Without a year there is nothing useful to record, so use year 0, which is not a valid date.
-            year: keep(self.has_year, time.year, 0),
-            month: keep(self.has_month, time.month, 1),
-            day: keep(self.day, time.day, 1),
-            hour,
-            minute: keep(self.minute, time.minute, 0),
-            second: keep(self.second, time.second, 0),
-        }
+        let (month, day) = (keep(self.has_month, time.month(), 1), keep(self.day, time.day(), 1));
+        let (minute, second) = (keep(self.minute, time.minute(), 0), keep(self.second, time.second(), 0));
+        // Without a year there is nothing useful to record.
+        let year = self.has_year.then_some(time.year())?;
+        UnixMillis::from_civil(jiff::civil::DateTime::new(year, month, day, hour, minute, second, 0).ok()?)
     }
 }
 

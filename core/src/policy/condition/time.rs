@@ -212,7 +212,10 @@ mod tests {
             (1_795_293_016, 30, 20, 21, 11, 6, 2026),
         ] {
             let time = WallTime { minute, hour, day, month, weekday, year };
-            assert_eq!(WallTime::from_unix(UnixMillis::from_seconds(seconds)), time);
+            assert_eq!(
+                crate::time::time_zone::Zone::default().wall_time(UnixMillis::from_seconds(seconds)),
+                time
+            );
         }
     }
 

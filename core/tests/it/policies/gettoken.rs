@@ -5,7 +5,7 @@ use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::future_otps::{GetOtp, GetOtpReply, GetOtps};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
-use tessera_core::time::{DateTime, UnixMillis};
+use tessera_core::time::UnixMillis;
 use tessera_core::token::UpcomingOtps;
 
 use super::cases;
@@ -114,10 +114,10 @@ cases! {
         let mut request = init_request_with_type("dpw", "W1", "", "eva");
         request.seed.provided = Some("12341234123412341234123412341234".into());
         site.init(&request).unwrap();
-        let noon = DateTime { year: 2012, month: 5, day: 19, hour: 12, minute: 0, second: 0 };
-        site.state.now = noon.to_unix().unwrap();
+        let noon = |day: u64| UnixMillis::parse("%F %H:%M", &format!("2012-05-{day} 12:00")).unwrap();
+site.state.now = noon(19);
         let days = [(19, "167074"), (20, "000006"), (21, "325819")]
-            .map(|(day, password)| (DateTime { day, ..noon }, SecretText::from(password)));
+            .map(|(day, password)| (noon(day), SecretText::from(password)));
         assert_eq!(get_otps(&mut site, "W1", 5), Ok(UpcomingOtps::Days(days.to_vec())));
     }
 

@@ -15,7 +15,7 @@ use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::unpair::Unpair;
 use tessera_core::record::{Key, Record};
-use tessera_core::time::DateTime;
+
 use tessera_core::token::init::Init;
 
 use crate::phone::{PUBLIC_KEY, PushPhone, QrPhone, sign_text};
@@ -47,8 +47,7 @@ fn set_login_policy(state: &mut TestState, name: &str, action: &str) {
 }
 
 fn iso_time(state: &TestState) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::from_unix(state.now);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}")
+    state.now.format("%FT%T")
 }
 
 /// Enrolls token P1 and returns its pairing URL.

@@ -10,7 +10,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, escape};
 use tessera_core::decide::tokens::future_otps::{GetOtps, OtpList};
 use tessera_core::secret::SecretText;
-use tessera_core::time::DateTime;
+
 use tessera_core::token::UpcomingOtps;
 
 use super::{disable_caching, map_failure};
@@ -75,7 +75,7 @@ fn render(list: &OtpList) -> OtpListResponse<'_> {
             (entries.collect(), Some((*shift, *length)))
         }
         UpcomingOtps::Days(values) => {
-            (values.iter().map(|(date, otp)| (format_day(*date), plain_otp(otp))).collect(), None)
+            (values.iter().map(|(date, otp)| (date.format(DAY_FORMAT), plain_otp(otp))).collect(), None)
         }
     };
     OtpListResponse {
@@ -92,10 +92,7 @@ fn plain_otp(otp: &SecretText) -> OtpEntry<'_> {
     OtpEntry::Value(otp.expose())
 }
 
-/// Formats a date as `YY-MM-DD`.
-fn format_day(DateTime { year, month, day, .. }: DateTime) -> String {
-    format!("{:02}-{month:02}-{day:02}", year % 100)
-}
+const DAY_FORMAT: &str = "%y-%m-%d";
 
 /// Renders a printable table.
 fn printable_page(list: &OtpList) -> String {
@@ -108,7 +105,7 @@ fn printable_page(list: &OtpList) -> String {
             values.iter().map(|(_, begins, otp)| (begins.format("%F %T"), otp.expose())).collect(),
         ),
         UpcomingOtps::Days(values) => {
-            ("Day", values.iter().map(|(date, otp)| (format_day(*date), otp.expose())).collect())
+            ("Day", values.iter().map(|(date, otp)| (date.format(DAY_FORMAT), otp.expose())).collect())
         }
     };
     let title = format!("{} {}", list.token_type, list.serial);

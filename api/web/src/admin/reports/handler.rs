@@ -14,7 +14,7 @@ use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
 use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
 use tessera_core::policy::NO_REALM;
-use tessera_core::time::{DateTime, UnixMillis};
+use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
 use tessera_texts::msg;
 
@@ -193,12 +193,11 @@ fn iso_date(at: UnixMillis) -> String {
 
 /// Converts `at` to an absolute date. Reports use UTC days, so "today" and "yesterday" could be misleading.
 fn date(now: UnixMillis, at: UnixMillis) -> Timestamp {
-    let (of, today) = (DateTime::from_unix(at), DateTime::from_unix(now));
-    let to_u8 = |number: u64| u8::try_from(number).unwrap_or_default();
-    let (month, day) = (to_u8(of.month), to_u8(of.day));
-    let day = match of.year == today.year {
+    let (of, today) = (at.to_civil(), now.to_civil());
+    let [month, day, hour, minute] = [of.month(), of.day(), of.hour(), of.minute()].map(i8::unsigned_abs);
+    let day = match of.year() == today.year() {
         true => RelativeDay::ThisYear { month, day },
-        false => RelativeDay::Other { year: u16::try_from(of.year).unwrap_or(u16::MAX), month, day },
+        false => RelativeDay::Other { year: of.year().unsigned_abs(), month, day },
     };
-    Timestamp { exact: iso_date(at), day, hour: to_u8(of.hour), minute: to_u8(of.minute) }
+    Timestamp { exact: iso_date(at), day, hour, minute }
 }

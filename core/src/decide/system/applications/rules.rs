@@ -16,7 +16,7 @@ use crate::record::{
     ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1, TokenType, WordingV1,
 };
 use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
-use crate::time::{DateTime, UnixMillis};
+use crate::time::UnixMillis;
 use crate::user::RealmName;
 
 const ENTRIES_MAX: usize = 64;
@@ -58,13 +58,7 @@ pub fn parse_last_day(text: &str) -> Result<Option<UnixMillis>, Refusal> {
     if text.trim().is_empty() {
         return Ok(None);
     }
-    let parts: Option<Vec<u64>> = text.trim().split('-').map(|part| part.parse().ok()).collect();
-    let end = match parts.as_deref() {
-        Some(&[year, month, day]) => {
-            DateTime { year, month, day, hour: 23, minute: 59, second: 59 }.to_unix()
-        }
-        _ => None,
-    };
+    let end = UnixMillis::parse("%F", text.trim()).map(|day| day.plus_seconds(86_400 - 1));
     end.map(Some).ok_or_else(|| Refusal::invalid("grace_until", text!(error_expected_date_as_yyyy)))
 }
 

@@ -4,10 +4,11 @@
 //! range. These are expanded before storing (`22-23,0-6`), so that nodes of all versions interpret them identically.
 //! Windows that can never match are rejected, because the policy would silently have no effect.
 
+use jiff::ToSpan as _;
+use jiff::civil::Date;
+
 use super::super::entries;
 use super::{Entry, Field, InvalidTime, number};
-use crate::time::time_zone::WallTime;
-use crate::time::{DateTime, YEAR_MAX};
 
 /// A field's name and valid range.
 struct FieldSpec {
@@ -37,7 +38,7 @@ const FIELD_SPECS: [FieldSpec; 6] = [
     FieldSpec {
         name: "year",
         min: 1970,
-        max: YEAR_MAX,
+        max: 9999,
         range_description: "must have four digits, such as 2026",
     },
 ];
@@ -189,14 +190,14 @@ fn is_satisfiable(window: &str) -> Result<bool, InvalidTime> {
     }
     let Some(FieldSpec { min, max, .. }) = FIELD_SPECS.get(YEAR_POSITION) else { return Ok(true) };
     let years = (*min..=*max).filter(|candidate| year.matches(*candidate)).take(YEARS_TO_CHECK);
-    let mut dates = years.flat_map(|year| (1..=12).map(move |month| (year, month)));
-    Ok(dates.any(|(year, number)| {
-        month.matches(number)
-            && (1..=31).any(|date| {
-                let noon = DateTime { year, month: number, day: date, hour: 12, minute: 0, second: 0 };
-                let wall_time = noon.to_unix().map(WallTime::from_unix);
-                day.matches(date) && wall_time.is_some_and(|wall_time| weekday.matches(wall_time.weekday))
-            })
+    let first_days = years.filter_map(|year| Date::new(year.try_into().ok()?, 1, 1).ok());
+    let mut dates = first_days
+        .flat_map(|first| first.series(1.day()).take_while(move |date| date.year() == first.year()));
+    let has = |field: &Field, number: i8| field.matches(number.unsigned_abs().into());
+    Ok(dates.any(|date| {
+        has(&month, date.month())
+            && has(&day, date.day())
+            && has(&weekday, date.weekday().to_sunday_zero_offset())
     }))
 }
 
@@ -204,6 +205,7 @@ fn is_satisfiable(window: &str) -> Result<bool, InvalidTime> {
 mod tests {
     use super::super::TimeCondition;
     use super::*;
+    use crate::time::time_zone::WallTime;
 
     #[test]
     fn expands_shorthand() {
