@@ -1,4 +1,21 @@
 //! Durations in settings, policies and look-ups.
+//!
+//! `jiff` cannot read these: stored values may name units in any order or twice, which it rejects.
+
+const DAY: u64 = 86_400;
+
+/// The names of units, and their length in seconds.
+type Units = &'static [(&'static [&'static str], u64)];
+
+const ISO_DATE_UNITS: Units = &[(&["y"], 365 * DAY), (&["m"], 30 * DAY), (&["w"], 7 * DAY), (&["d"], DAY)];
+const ISO_TIME_UNITS: Units = &[(&["h"], 3600), (&["m"], 60), (&["s"], 1)];
+const WORD_UNITS: Units = &[
+    (&["w", "week", "weeks"], 7 * DAY),
+    (&["d", "day", "days"], DAY),
+    (&["h", "hour", "hours"], 3600),
+    (&["m", "min", "minute", "minutes"], 60),
+    (&["s", "sec", "second", "seconds"], 1),
+];
 
 /// Parses a duration into seconds. Accepts a plain number, `1d 3h 4m` with short or long unit names, or ISO 8601 with
 /// 365-day years and 30-day months.
@@ -9,18 +26,13 @@ pub fn parse_duration(text: &str) -> Option<u64> {
         return Some(seconds);
     }
     match text.strip_prefix('p') {
+        Some("" | "t") => None,
         Some(iso) => {
-            let (date, time) = iso.split_once('t').map_or((iso, None), |(date, time)| (date, Some(time)));
-            if date.is_empty() && time.is_none_or(str::is_empty) {
-                return None;
-            }
-            parse_units_to_seconds(date, date_unit_seconds)?
-                .checked_add(parse_units_to_seconds(time.unwrap_or_default(), parse_time_unit)?)
+            let (date, time) = iso.split_once('t').unwrap_or((iso, ""));
+            sum_units(date, ISO_DATE_UNITS)?.checked_add(sum_units(time, ISO_TIME_UNITS)?)
         }
         None if text.is_empty() => None,
-        None => parse_units_to_seconds(&text, |unit| {
-            parse_date_unit_word(unit).or_else(|| seconds_per_time_unit(unit))
-        }),
+        None => sum_units(&text, WORD_UNITS),
     }
 }
 
@@ -38,7 +50,7 @@ pub fn format_duration(seconds: u64) -> String {
     if parts.is_empty() { "0".to_owned() } else { parts.join(" ") }
 }
 
-fn parse_units_to_seconds(text: &str, seconds_of: impl Fn(&str) -> Option<u64>) -> Option<u64> {
+fn sum_units(text: &str, units: Units) -> Option<u64> {
     let compact: String = text.split_whitespace().collect();
     let mut rest = compact.as_str();
     let mut total: u64 = 0;
@@ -47,48 +59,11 @@ fn parse_units_to_seconds(text: &str, seconds_of: impl Fn(&str) -> Option<u64>) 
         let (number, tail) = rest.split_at(digits);
         let unit_end = tail.find(|c: char| c.is_ascii_digit()).unwrap_or(tail.len());
         let (unit, tail) = tail.split_at(unit_end);
-        total = total.checked_add(number.parse::<u64>().ok()?.checked_mul(seconds_of(unit)?)?)?;
+        let (_, seconds) = units.iter().find(|(names, _)| names.contains(&unit))?;
+        total = total.checked_add(number.parse::<u64>().ok()?.checked_mul(*seconds)?)?;
         rest = tail;
     }
     Some(total)
-}
-
-const DAY: u64 = 86_400;
-
-fn date_unit_seconds(unit: &str) -> Option<u64> {
-    match unit {
-        "y" => Some(365 * DAY),
-        "m" => Some(30 * DAY),
-        "w" => Some(7 * DAY),
-        "d" => Some(DAY),
-        _ => None,
-    }
-}
-
-fn parse_time_unit(unit: &str) -> Option<u64> {
-    match unit {
-        "h" => Some(3600),
-        "m" => Some(60),
-        "s" => Some(1),
-        _ => None,
-    }
-}
-
-fn parse_date_unit_word(unit: &str) -> Option<u64> {
-    match unit {
-        "w" | "week" | "weeks" => Some(7 * DAY),
-        "d" | "day" | "days" => Some(DAY),
-        _ => None,
-    }
-}
-
-fn seconds_per_time_unit(unit: &str) -> Option<u64> {
-    match unit {
-        "h" | "hour" | "hours" => Some(3600),
-        "m" | "min" | "minute" | "minutes" => Some(60),
-        "s" | "sec" | "second" | "seconds" => Some(1),
-        _ => None,
-    }
 }
 
 #[cfg(test)]
@@ -97,7 +72,8 @@ mod tests {
 
     #[test]
     fn parses_all_three_notations() {
-        let table: [(&str, Option<u64>); 22] = [
+        let table: [(&str, Option<u64>); 23] = [
+            ("30m 1h 30m", Some(7200)),
             ("0", Some(0)),
             ("64800", Some(64_800)),
             ("1d 3h", Some(97_200)),
