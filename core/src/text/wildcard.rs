@@ -1,4 +1,6 @@
-//! Patterns with `*`, for filtering lists.
+//! Patterns with `*`, for filtering lists and matching policies.
+//!
+//! `wildmatch` would save almost nothing, and allocates for each pattern.
 
 /// Matches `text` against a pattern in which `*` is the only wildcard.
 #[must_use]

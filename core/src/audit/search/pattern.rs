@@ -50,6 +50,15 @@ impl Pattern {
         })
     }
 
+    /// Like [`Self::glob`], and `?` matches any character.
+    pub(crate) fn shell(text: &str) -> Self {
+        Self::new(text, |byte| match byte {
+            b'*' => Token::AnyString,
+            b'?' => Token::AnyChar,
+            other => Token::Byte(other.to_ascii_lowercase()),
+        })
+    }
+
     #[must_use]
     pub fn exactly(text: &str) -> Self {
         Self::new(text, |byte| Token::Byte(byte.to_ascii_lowercase()))

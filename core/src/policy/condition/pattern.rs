@@ -9,6 +9,8 @@ use regex_syntax::hir::Hir;
 use regex_syntax::hir::literal::{ExtractKind, Extractor};
 use tessera_texts::{Text, text};
 
+use crate::text::wildcard::matches_pattern;
+
 /// Memory limit per regex, so that policies cannot exhaust a node's memory.
 const EXPRESSION_BYTES_MAX: usize = 256 * 1024;
 
@@ -36,8 +38,8 @@ pub struct Pattern {
 #[derive(Clone, Debug)]
 enum Matcher {
     Literal,
-    /// The literal parts between wildcards.
-    Glob(Vec<Box<str>>),
+    /// Holds the text before the first wildcard.
+    Glob(Box<str>),
     Expression {
         expression: Regex,
         affixes: Affixes,
@@ -82,8 +84,8 @@ impl Pattern {
             let syntax = ParserBuilder::new().case_insensitive(ignore_case).build().parse(&inner);
             let ends = Affixes::from_hir(&syntax.map_err(|error| invalid_pattern_error(text, &error))?);
             Matcher::Expression { expression, affixes: ends }
-        } else if text.contains('*') {
-            Matcher::Glob(literal.split('*').map(Box::from).collect())
+        } else if let Some((prefix, _)) = literal.split_once('*') {
+            Matcher::Glob(prefix.into())
         } else {
             Matcher::Literal
         };
@@ -105,7 +107,7 @@ impl Pattern {
         *self.literal != *text
             && match &self.matcher {
                 Matcher::Literal => true,
-                Matcher::Glob(pieces) => pieces.first().is_some_and(|first| !text.starts_with(&**first)),
+                Matcher::Glob(prefix) => !text.starts_with(&**prefix),
                 Matcher::Expression { affixes: ends, .. } => ends.rules_out(text),
             }
     }
@@ -118,7 +120,7 @@ impl Pattern {
         }
         match &self.matcher {
             Matcher::Literal => false,
-            Matcher::Glob(pieces) => contains_in_order(pieces, text),
+            Matcher::Glob(prefix) => text.starts_with(&**prefix) && matches_pattern(&self.literal, text),
             Matcher::Expression { expression, affixes: ends } => {
                 !ends.rules_out(text) && expression.is_match(text)
             }
@@ -175,21 +177,6 @@ fn expand_wildcards(text: &str) -> String {
         expanded.push(c);
     }
     expanded
-}
-
-/// Returns true if `text` starts with the first piece, ends with the last, and contains the others in order.
-fn contains_in_order(pieces: &[Box<str>], text: &str) -> bool {
-    let [first, middle @ .., last] = pieces else { return false };
-    let Some(mut rest) = text.strip_prefix(&**first).and_then(|rest| rest.strip_suffix(&**last)) else {
-        return false;
-    };
-    for piece in middle {
-        match rest.find(&**piece) {
-            Some(at) => rest = rest.get(at + piece.len()..).unwrap_or_default(),
-            None => return false,
-        }
-    }
-    true
 }
 
 #[cfg(test)]

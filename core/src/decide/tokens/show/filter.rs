@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::Candidate;
 use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
+use crate::audit::search::Pattern;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, tokens_of};
@@ -24,7 +25,7 @@ enum RealmTerm {
     None,
     /// An exact realm name, which is the most common filter.
     Name(String),
-    Pattern(String),
+    Pattern(Pattern),
 }
 
 impl RealmTerm {
@@ -32,7 +33,7 @@ impl RealmTerm {
         match self {
             Self::None => false,
             Self::Name(name) => realm == **name,
-            Self::Pattern(pattern) => glob_match(pattern, realm.as_str()),
+            Self::Pattern(pattern) => pattern.matches(realm.as_str()),
         }
     }
 }
@@ -44,7 +45,9 @@ impl RealmFilter {
         };
         let part = |part: &str| match part.trim() {
             "/:no realm:/" | "''" | "\"\"" => RealmTerm::None,
-            pattern if pattern.contains(['*', '?']) => RealmTerm::Pattern(pattern.to_lowercase()),
+            pattern if pattern.contains(['*', '?']) => {
+                RealmTerm::Pattern(Pattern::shell(&pattern.to_lowercase()))
+            }
             name => RealmTerm::Name(name.to_lowercase()),
         };
         Self(Some(text.split(',').map(part).collect()))
@@ -76,31 +79,6 @@ impl RealmFilter {
                 token.realms.iter().any(|realm| part.matches(*realm))
             }
         })
-    }
-}
-
-/// Shell-style pattern: `*` matches any text, `?` any one character.
-fn glob_match(pattern: &str, text: &str) -> bool {
-    let (mut pattern, mut text) = (pattern.chars(), text.chars());
-    // The position to backtrack to if the pattern after the last `*` fails to match.
-    let mut retry = None;
-    loop {
-        match (pattern.next(), text.clone().next()) {
-            (Some('*'), _) => retry = Some((pattern.clone(), text.clone())),
-            (None, None) => return true,
-            (Some(requested), Some(given)) if requested == '?' || requested == given => {
-                text.next();
-            }
-            (Some(_) | None, _) => {
-                let Some((after_star, mut skipped)) = retry.take() else { return false };
-                if skipped.next().is_none() {
-                    return false;
-                }
-                pattern = after_star.clone();
-                text = skipped.clone();
-                retry = Some((after_star, skipped));
-            }
-        }
     }
 }
 
@@ -326,7 +304,7 @@ mod tests {
             ("**a", "ba", true),
         ];
         for (pattern, text, matches) in table {
-            assert_eq!(glob_match(pattern, text), matches, "{pattern} {text}");
+            assert_eq!(Pattern::shell(pattern).matches(text), matches, "{pattern} {text}");
         }
     }
 
