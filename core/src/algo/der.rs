@@ -1,4 +1,7 @@
 //! A minimal DER (X.690) parser that extracts the public key from a certificate or a `SubjectPublicKeyInfo`.
+//!
+//! The `der` crate rejects lengths that are not in their shortest form. Phone keys are stored as they were received and
+//! parsed at each login, so a stricter parser could lock out a paired phone.
 
 const SEQUENCE: u8 = 0x30;
 const BIT_STRING: u8 = 0x03;

@@ -21,7 +21,7 @@ impl SealV1 {
     /// Returns the message to sign. External tools can rebuild it to verify the signature.
     #[must_use]
     pub fn message(at: UnixMillis, number: u64, hash: &[u8; 32]) -> String {
-        let hash: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
+        let hash = data_encoding::HEXLOWER.encode(hash);
         format!("audit trail up to row {number}, sha256 {hash}, signed {}", timestamp(at))
     }
 }

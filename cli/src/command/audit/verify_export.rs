@@ -63,9 +63,8 @@ struct Verification {
 
 impl ChainPosition {
     fn read(&self) -> anyhow::Result<AuditLogHead> {
-        let byte = |at: usize| u8::from_str_radix(self.hash.get(at * 2..at * 2 + 2)?, 16).ok();
-        let bytes: Option<Vec<u8>> = (0..32).map(byte).collect();
-        let hash = bytes.and_then(|bytes| bytes.try_into().ok()).filter(|_| self.hash.len() == 64);
+        let bytes = data_encoding::HEXLOWER_PERMISSIVE.decode(self.hash.as_bytes());
+        let hash = bytes.ok().and_then(|bytes| bytes.try_into().ok());
         let hash = hash.with_context(|| format!("row {} has no SHA-256 hash", self.number))?;
         Ok(AuditLogHead { number: self.number, hash })
     }
