@@ -100,7 +100,6 @@ fn replacement_rules(cx: &mut Context<'_>, lost: &TokenV1) -> Result<Replacement
 const DEFAULT_LENGTH: u32 = 10;
 const DEFAULT_DAYS: u64 = 10;
 const HOUR: u64 = 3600;
-const DAY: u64 = 86_400;
 
 impl Request for LostToken {
     type Reply = Replacement;
