@@ -20,7 +20,8 @@ const CORE_ALLOWED_DEPENDENCIES: &str = "\
     smol_str strsim subtle syn thiserror thiserror-impl tinyvec typenum unicode-ident unicode-normalization
     universal-hash untrusted unty zeroize zeroize_derive zmij
     tessera-texts displaydoc fluent-bundle fluent-langneg fluent-syntax intl-memoizer intl_pluralrules rustc-hash self_cell
-    smallvec tinystr type-map unic-langid unic-langid-impl";
+    smallvec tinystr type-map unic-langid unic-langid-impl
+    ciborium ciborium-io ciborium-ll half zerocopy zerocopy-derive";
 
 fn cargo(arguments: &[&str]) -> String {
     let output = Command::new(env!("CARGO"))

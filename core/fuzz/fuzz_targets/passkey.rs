@@ -19,5 +19,5 @@ fuzz_target!(|parts: (&[u8], &[u8])| {
     let _ = expected.verify_registration(client_data, object);
     let Ok(credential) = expected.verify_registration(CLIENT_DATA, object) else { return };
     assert!(credential.id.len() <= object.len());
-    assert!(expected.verify_assertion(credential.public_key, client_data, object, &[]).is_err());
+    assert!(expected.verify_assertion(&credential.public_key, client_data, object, &[]).is_err());
 });

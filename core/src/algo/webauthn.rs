@@ -4,22 +4,22 @@
 //!
 //! Existing libraries are not used because they generate randomness and read the clock, which `core` must not do.
 
-mod cbor;
 mod cose_key;
 pub mod origin;
 
+use ciborium::Value;
 use data_encoding::BASE64URL_NOPAD;
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
-pub use self::cbor::Malformed;
-use self::cbor::{Item, Reader};
 pub use self::cose_key::Algorithm;
 use self::cose_key::Key;
 
 /// Maximum size of the client data and the attestation object. Browsers send a few kilobytes.
 const BYTES_MAX: usize = 64 * 1024;
 const ID_BYTES_MAX: usize = 1023;
+/// Maximum nesting depth of CBOR. Attestation statements need four levels.
+const DEPTH_MAX: usize = 10;
 
 const USER_PRESENT: u8 = 0x01;
 const USER_VERIFIED: u8 = 0x04;
@@ -55,12 +55,6 @@ pub enum WebauthnError {
     InvalidSignature,
 }
 
-impl From<Malformed> for WebauthnError {
-    fn from(Malformed: Malformed) -> Self {
-        Self::MalformedData
-    }
-}
-
 #[derive(Clone, Copy, Debug)]
 pub struct Requirements<'a> {
     pub rp_id: &'a str,
@@ -83,16 +77,16 @@ pub struct AuthenticatorStatus {
 }
 
 #[derive(Clone, Debug)]
-pub struct Credential<'a> {
+pub struct Credential {
     pub origin: String,
-    pub id: &'a [u8],
+    pub id: Vec<u8>,
     /// The CBOR-encoded public key, as received.
-    pub public_key: &'a [u8],
+    pub public_key: Vec<u8>,
     pub algorithm: Algorithm,
     /// The authenticator's self-reported AAGUID.
     pub aaguid: [u8; 16],
-    pub format: &'a str,
-    pub certificate: Option<&'a [u8]>,
+    pub format: String,
+    pub certificate: Option<Vec<u8>>,
     pub flags: u8,
     pub status: AuthenticatorStatus,
 }
@@ -112,14 +106,15 @@ struct ClientData<'a> {
 
 impl Requirements<'_> {
     /// Verifies the result of `navigator.credentials.create`.
-    pub fn verify_registration<'a>(
+    pub fn verify_registration(
         &self,
         client_data: &[u8],
-        object: &'a [u8],
-    ) -> Result<Credential<'a>, WebauthnError> {
+        object: &[u8],
+    ) -> Result<Credential, WebauthnError> {
         let origin = self.check_client_data("webauthn.create", client_data)?;
-        let Attestation { format, certificate, authenticator_data } = Attestation::read(object)?;
-        let (report, rest) = self.check_authenticator(authenticator_data)?;
+        let Attestation { format, certificate, authenticator_data } =
+            Attestation::read(object).ok_or(WebauthnError::MalformedData)?;
+        let (report, rest) = self.check_authenticator(&authenticator_data)?;
         let (credential, flags) = (rest.bytes, rest.flags);
         if flags & HAS_CREDENTIAL == 0 {
             return Err(WebauthnError::MalformedData);
@@ -131,13 +126,13 @@ impl Requirements<'_> {
         if id.is_empty() || id.len() > ID_BYTES_MAX {
             return Err(WebauthnError::MalformedData);
         }
-        let mut reader = Reader::new(keys);
-        let algorithm = Key::read(&mut reader)?.algorithm();
-        let public_key = keys.get(..keys.len() - reader.rest().len()).unwrap_or_default();
-        expect_end(reader, flags)?;
+        let mut extensions = keys;
+        let algorithm = Key::read(&mut extensions)?.algorithm();
+        let public_key = keys.get(..keys.len() - extensions.len()).unwrap_or_default().to_vec();
+        expect_end(extensions, flags)?;
         Ok(Credential {
             origin,
-            id,
+            id: id.to_vec(),
             public_key,
             algorithm,
             aaguid: *model,
@@ -161,9 +156,9 @@ impl Requirements<'_> {
         if rest.flags & HAS_CREDENTIAL != 0 {
             return Err(WebauthnError::MalformedData);
         }
-        expect_end(Reader::new(rest.bytes), rest.flags)?;
+        expect_end(rest.bytes, rest.flags)?;
         let message = [authenticator_data, &Sha256::digest(client_data)].concat();
-        let key = Key::read(&mut Reader::new(public_key))?;
+        let key = Key::read(&mut &*public_key)?;
         if key.verify(&message, signature) { Ok(report) } else { Err(WebauthnError::InvalidSignature) }
     }
 
@@ -235,69 +230,54 @@ struct TrailingData<'a> {
 }
 
 /// Checks that no data remains, except for extensions if the extension flag is set.
-fn expect_end(mut reader: Reader<'_>, flags: u8) -> Result<(), WebauthnError> {
-    if flags & HAS_EXTENSIONS != 0 {
-        let mut extensions = reader;
-        extensions.map()?;
-        reader.skip()?;
+fn expect_end(mut rest: &[u8], flags: u8) -> Result<(), WebauthnError> {
+    let has_valid_extensions = flags & HAS_EXTENSIONS == 0 || CborMap::read(&mut rest).is_some();
+    if has_valid_extensions && rest.is_empty() { Ok(()) } else { Err(WebauthnError::MalformedData) }
+}
+
+struct CborMap(Vec<(Value, Value)>);
+
+impl CborMap {
+    /// Consumes a map from the start of `bytes`.
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        Self::new(ciborium::de::from_reader_with_recursion_limit(bytes, DEPTH_MAX).ok()?)
     }
-    if reader.rest().is_empty() { Ok(()) } else { Err(WebauthnError::MalformedData) }
+
+    fn new(value: Value) -> Option<Self> {
+        value.into_map().ok().map(Self)
+    }
+
+    /// Removes an entry. Of several with the same key, the last one counts.
+    fn take(&mut self, key: impl Into<Value>) -> Option<Value> {
+        let key = key.into();
+        let position = self.0.iter().rposition(|(found, _)| *found == key)?;
+        Some(self.0.remove(position).1)
+    }
 }
 
-struct Attestation<'a> {
-    format: &'a str,
-    certificate: Option<&'a [u8]>,
-    authenticator_data: &'a [u8],
+struct Attestation {
+    format: String,
+    /// The first element of `x5c` in the attestation statement.
+    certificate: Option<Vec<u8>>,
+    authenticator_data: Vec<u8>,
 }
 
-impl<'a> Attestation<'a> {
-    fn read(object: &'a [u8]) -> Result<Self, WebauthnError> {
+impl Attestation {
+    fn read(mut object: &[u8]) -> Option<Self> {
         if object.len() > BYTES_MAX {
-            return Err(WebauthnError::MalformedData);
+            return None;
         }
-        let mut reader = Reader::new(object);
-        let (mut format, mut certificate, mut authenticator_data) = (None, None, None);
-        reader.entries(|name, reader| {
-            match name {
-                "fmt" => {
-                    let Item::Text(text) = reader.read_item()? else { return Err(Malformed) };
-                    format = Some(text);
-                }
-                "authData" => {
-                    let Item::Bytes(bytes) = reader.read_item()? else { return Err(Malformed) };
-                    authenticator_data = Some(bytes);
-                }
-                "attStmt" => {
-                    let statement = *reader;
-                    reader.skip()?;
-                    certificate = first_certificate(statement)?;
-                }
-                _ => reader.skip()?,
-            }
-            Ok(())
-        })?;
-        match (format, authenticator_data) {
-            (Some(format), Some(authenticator_data)) if reader.rest().is_empty() => {
-                Ok(Self { format, certificate, authenticator_data })
-            }
-            _ => Err(WebauthnError::MalformedData),
-        }
+        let mut fields = CborMap::read(&mut object).filter(|_| object.is_empty())?;
+        let chain = match fields.take("attStmt") {
+            Some(statement) => CborMap::new(statement)?.take("x5c"),
+            None => None,
+        };
+        Some(Self {
+            format: fields.take("fmt")?.into_text().ok()?,
+            certificate: chain.and_then(|chain| chain.as_array()?.first()?.as_bytes().cloned()),
+            authenticator_data: fields.take("authData")?.into_bytes().ok()?,
+        })
     }
-}
-
-/// Returns the first element of `x5c` in an attestation statement.
-fn first_certificate(mut statement: Reader<'_>) -> Result<Option<&[u8]>, Malformed> {
-    for _ in 0..statement.map()? {
-        if statement.read_item()? != Item::Text("x5c") {
-            statement.skip()?;
-            continue;
-        }
-        return Ok(match (statement.read_item()?, statement.read_item()) {
-            (Item::Array(1..), Ok(Item::Bytes(certificate))) => Some(certificate),
-            _ => None,
-        });
-    }
-    Ok(None)
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
 //! Credential public keys (COSE, RFC 9053) and signature verification.
 
+use ciborium::Value;
 use ring::signature::{
     ECDSA_P256_SHA256_ASN1, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents, UnparsedPublicKey,
 };
 
-use super::WebauthnError;
-use super::cbor::{Item, Malformed, Reader};
+use super::{CborMap, WebauthnError};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Algorithm {
@@ -20,8 +20,8 @@ pub enum Algorithm {
 impl Algorithm {
     /// Returns the algorithm of a COSE key, or `None` if the key is malformed or not supported.
     #[must_use]
-    pub fn from_cose_key(cose_key: &[u8]) -> Option<Self> {
-        Key::read(&mut Reader::new(cose_key)).ok().map(|key| key.algorithm)
+    pub fn from_cose_key(mut cose_key: &[u8]) -> Option<Self> {
+        Key::read(&mut cose_key).ok().map(|key| key.algorithm)
     }
 
     /// All algorithms, in order of preference.
@@ -37,53 +37,25 @@ impl Algorithm {
     }
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Key<'a> {
+#[derive(Clone, Debug)]
+pub(super) struct Key {
     algorithm: Algorithm,
     /// The x and y coordinates for ECDSA, the key and an empty slice for Ed25519, or the modulus and exponent for RSA.
-    parts: [&'a [u8]; 2],
+    parts: [Vec<u8>; 2],
 }
 
-#[derive(Default)]
-struct CoseFields<'a> {
-    kind: Option<i64>,
-    algorithm: Option<i64>,
-    curve: Option<i64>,
-    modulus: Option<&'a [u8]>,
-    first: Option<&'a [u8]>,
-    y_coordinate: Option<&'a [u8]>,
-}
-
-impl<'a> CoseFields<'a> {
-    fn read(reader: &mut Reader<'a>) -> Result<Self, Malformed> {
-        let mut members = Self::default();
-        for _ in 0..reader.map()? {
-            match (reader.read_item()?, reader.read_item()?) {
-                (Item::Integer(1), Item::Integer(kind)) => members.kind = Some(kind),
-                (Item::Integer(3), Item::Integer(algorithm)) => members.algorithm = Some(algorithm),
-                (Item::Integer(-1), Item::Integer(curve)) => members.curve = Some(curve),
-                (Item::Integer(-1), Item::Bytes(modulus)) => members.modulus = Some(modulus),
-                (Item::Integer(-2), Item::Bytes(first)) => members.first = Some(first),
-                (Item::Integer(-3), Item::Bytes(second)) => members.y_coordinate = Some(second),
-                // Keys contain no nested structures.
-                (_, Item::Array(_) | Item::Map(_)) | (Item::Array(_) | Item::Map(_), _) => {
-                    return Err(Malformed);
-                }
-                _ => {}
-            }
-        }
-        Ok(members)
-    }
-}
-
-impl<'a> Key<'a> {
-    pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, WebauthnError> {
-        let CoseFields { kind, algorithm, curve, modulus, first, y_coordinate: second } =
-            CoseFields::read(reader)?;
-        let (algorithm, parts) = match (kind, algorithm, curve) {
-            (Some(2), Some(-7), Some(1)) => (Algorithm::Es256, [first, second]),
-            (Some(1), Some(-8), Some(6)) => (Algorithm::EdDsa, [first, Some(&[][..])]),
-            (Some(3), Some(-257), None) => (Algorithm::Rs256, [modulus, first]),
+impl Key {
+    /// Consumes a key from the start of `bytes`.
+    pub(super) fn read(bytes: &mut &[u8]) -> Result<Self, WebauthnError> {
+        let mut fields = CborMap::read(bytes).ok_or(WebauthnError::MalformedData)?;
+        let [kind, algorithm, curve_or_modulus, first, second] =
+            [1, 3, -1, -2, -3].map(|label| fields.take(label));
+        let number = |field: &Option<Value>| Some(i128::from(field.as_ref()?.as_integer()?));
+        let part = |field: Option<Value>| field?.into_bytes().ok();
+        let (algorithm, parts) = match (number(&kind), number(&algorithm), number(&curve_or_modulus)) {
+            (Some(2), Some(-7), Some(1)) => (Algorithm::Es256, [part(first), part(second)]),
+            (Some(1), Some(-8), Some(6)) => (Algorithm::EdDsa, [part(first), Some(Vec::new())]),
+            (Some(3), Some(-257), None) => (Algorithm::Rs256, [part(curve_or_modulus), part(first)]),
             _ => return Err(WebauthnError::UnsupportedAlgorithm),
         };
         let [Some(one), Some(other)] = parts else { return Err(WebauthnError::UnsupportedAlgorithm) };
@@ -97,7 +69,7 @@ impl<'a> Key<'a> {
 
     #[must_use]
     pub(super) fn verify(&self, message: &[u8], signature: &[u8]) -> bool {
-        let [one, other] = self.parts;
+        let [one, other] = self.parts.each_ref().map(Vec::as_slice);
         let verified = match self.algorithm {
             Algorithm::Es256 => {
                 let point = [&[4], one, other].concat();

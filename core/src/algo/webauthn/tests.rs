@@ -90,10 +90,10 @@ fn register(ceremony: &Ceremony) -> (Vec<u8>, AuthenticatorStatus) {
     let challenge = [ceremony.challenge; 32];
     let credential =
         requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &object).unwrap();
-    assert_eq!(BASE64URL_NOPAD.encode(credential.id), ceremony.id);
-    assert_eq!((credential.algorithm, credential.format), (ceremony.algorithm, "none"));
+    assert_eq!(BASE64URL_NOPAD.encode(&credential.id), ceremony.id);
+    assert_eq!((credential.algorithm, credential.format.as_str()), (ceremony.algorithm, "none"));
     assert_eq!(credential.aaguid, [1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8]);
-    (credential.public_key.to_vec(), credential.status)
+    (credential.public_key, credential.status)
 }
 
 #[test]
@@ -162,6 +162,26 @@ fn rejects_tampered_responses() {
             WebauthnError::InvalidSignature,
             "the origin is allowed, but the signature covers it"
         );
+    }
+}
+
+#[test]
+fn cbor_maps_are_bounded_by_their_input() {
+    let read = |hex: &str| {
+        CborMap::read(&mut &*data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap()).map(|map| map.0.len())
+    };
+    // From RFC 8949, appendix A. privacyIDEA's Windows credential provider sends the second form.
+    assert_eq!((read("a26161016162820203"), read("bf6346756ef563416d7421ff")), (Some(2), Some(2)));
+    let too_deep = format!("a100{}00", "81".repeat(1000));
+    let too_long = [
+        "bb7fffffffffffffff0101",
+        "a1009b7fffffffffffffff01",
+        "a1005b7fffffffffffffff01",
+        "a1007b7fffffffffffffff61",
+    ];
+    for hex in ["", "01", "bf6346756ef5", "bf6346756eff", "a2616101ff", &too_deep].into_iter().chain(too_long)
+    {
+        assert_eq!(read(hex), None, "{hex}");
     }
 }
 

@@ -233,7 +233,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     if !is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, PolicyTarget::user(&owner))?, &model) {
         return Err(Refusal::Denied(text!(error_authenticator_model_model_cannot, model)).into());
     }
-    let id = base64url::encode(new_credential.id);
+    let id = base64url::encode(&new_credential.id);
     if !cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into())).is_empty() {
         return Err(Refusal::Conflict(text!(error_passkey_already_registered_another)).into());
     }
@@ -241,18 +241,18 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     let is_required = token_info::text(info, "resident_key_requirement") == Some("required");
     let stored = StoredCredential {
         credential_id: id.clone(),
-        public_key: base64url::encode(new_credential.public_key),
+        public_key: base64url::encode(&new_credential.public_key),
         sign_count: new_credential.status.counter,
         origin: Some(new_credential.origin).filter(|site| origin::is_within_domain(site, &rp_id)),
         rp_id,
         aaguid: model,
-        attestation_format: new_credential.format.to_owned(),
+        attestation_format: new_credential.format,
         public_key_algorithm: new_credential.algorithm.number(),
         auth_data_flags: new_credential.flags,
         backup_eligible: new_credential.status.may_be_backed_up,
         backed_up: new_credential.status.is_backed_up,
         user_verified_at_reg: new_credential.status.user_verified,
-        attestation_cert_b64: new_credential.certificate.map(|bytes| data_encoding::BASE64.encode(bytes)),
+        attestation_cert_b64: new_credential.certificate.map(|bytes| data_encoding::BASE64.encode(&bytes)),
         registered_at: format_timestamp(cx.facts.now),
         transports: answer.transports,
         resident_key: answer.is_resident.unwrap_or(is_required),
@@ -270,12 +270,12 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
 
 /// Verifies a registration. privacyIDEA's plugins pass the challenge to the authenticator without decoding it, so its
 /// encoded form is accepted too.
-fn verify<'a>(
+fn verify(
     expected: Requirements<'_>,
     encoded_challenge: &str,
     client_data: &[u8],
-    object: &'a [u8],
-) -> Result<Credential<'a>, WebauthnError> {
+    object: &[u8],
+) -> Result<Credential, WebauthnError> {
     match expected.verify_registration(client_data, object) {
         Err(WebauthnError::Challenge) => Requirements { challenge: encoded_challenge.as_bytes(), ..expected }
             .verify_registration(client_data, object),
