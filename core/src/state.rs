@@ -69,6 +69,14 @@ impl dyn StateRead + '_ {
         K::value(self.record(&key.clone().into())?.record)
     }
 
+    /// Visits all tokens, as [`StateRead::tokens`] does.
+    pub fn for_each_token<'s>(&'s self, mut visit: impl FnMut(&'s str, &TokenHead<'s>)) {
+        self.tokens("", &mut |serial, _, token, _| {
+            visit(serial, &token);
+            ControlFlow::Continue(())
+        });
+    }
+
     /// Returns the records of one kind in key order, starting at `from`. A plain [`Key`] continues with the later kinds.
     pub fn records<K: TypedKey>(&self, from: K) -> impl Iterator<Item = (K, K::Value)> {
         // The batches grow, so that a caller that stops early has not decoded much more than it used.

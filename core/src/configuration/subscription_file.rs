@@ -1,7 +1,6 @@
 //! LinOTP subscription files. They are informational and never block a login or an enrollment.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use data_encoding::BASE64;
 use tessera_texts::{Text, text};
@@ -163,7 +162,7 @@ fn last_day(text: &str, installed_at: UnixMillis) -> Option<Option<u64>> {
 pub fn count_usage(state: &dyn StateRead, volume: Volume) -> u64 {
     let mut tokens = 0;
     let mut users: BTreeSet<OwnerHead<'_>> = BTreeSet::new();
-    state.tokens("", &mut |_, _, token, _| {
+    state.for_each_token(|_, token| {
         if token.active {
             match (volume, token.owner) {
                 (Volume::Tokens(_), _) => tokens += u64::from(token.token_type != TokenType::Forward),
@@ -173,7 +172,6 @@ pub fn count_usage(state: &dyn StateRead, volume: Volume) -> u64 {
                 (Volume::Users(_), None) => {}
             }
         }
-        ControlFlow::Continue(())
     });
     match volume {
         Volume::Tokens(_) => tokens,

@@ -226,6 +226,11 @@ impl<'a> View<'a> {
         self.writes.iter().map(|(key, _)| key)
     }
 
+    /// Like [`Self::written_keys`], for one kind of key.
+    pub(crate) fn written<K: TypedKey>(&self) -> Vec<K> {
+        self.written_keys().filter_map(K::from_key).collect()
+    }
+
     /// See [`crate::state::txn::Txn::bytes_max`].
     pub(crate) fn bytes_max(&self) -> usize {
         if self.is_written(&Key::ResolverLinks) { LARGE_TXN_BYTES_MAX } else { TXN_BYTES_MAX }

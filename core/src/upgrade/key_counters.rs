@@ -2,7 +2,6 @@
 //! used OTPs did not follow their key.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use super::batch::Batch;
 use crate::context::Context;
@@ -17,15 +16,13 @@ use crate::state::StateRead;
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     let (_, mut keys) = state.index(&IndexKey::Undo);
     let (mut seen, mut repeated) = (BTreeSet::new(), BTreeSet::new());
-    state.tokens("", &mut |_, _, token, _| {
+    state.for_each_token(|_, token| {
         repeated.extend(token.owner.and_then(|owner| seen.replace((owner.user_id, token.token_type))));
-        ControlFlow::Continue(())
     });
-    state.tokens("", &mut |serial, _, token, _| {
+    state.for_each_token(|serial, token| {
         if token.owner.is_some_and(|owner| repeated.contains(&(owner.user_id, token.token_type))) {
             keys.push(Key::Token(serial.into()));
         }
-        ControlFlow::Continue(())
     });
     keys
 }

@@ -1,7 +1,5 @@
 //! Gives each assigned token the record of its owner's login that it has had since 0.3.0.
 
-use std::ops::ControlFlow;
-
 use super::batch::Batch;
 use crate::context::Context;
 use crate::decide::tokens::ownership::owner_logins::look_up;
@@ -12,11 +10,10 @@ use crate::state::StateRead;
 
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
     let mut found = Vec::new();
-    state.tokens("", &mut |serial, _, token, _| {
+    state.for_each_token(|serial, token| {
         if token.owner.is_some() && state.record(&Key::TokenTrust(serial.into())).is_none() {
             found.push(Key::Token(serial.into()));
         }
-        ControlFlow::Continue(())
     });
     found
 }

@@ -9,7 +9,6 @@
 //! policies accept users without a token.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 
 use crate::audit::AuditRowV1;
 use crate::configuration::Configuration;
@@ -35,7 +34,7 @@ pub const AUTO_ASSIGN_PATTERNS: [&str; 2] = ["token % was assigned to user %", "
 pub fn multi_realm_tokens(state: &dyn StateRead) -> BTreeSet<Serial> {
     let configuration = Configuration::load(state);
     let mut found = BTreeSet::new();
-    state.tokens("", &mut |serial, _, token, _| {
+    state.for_each_token(|serial, token| {
         if token.realms.len() > 1
             && let Some(owner) = token.owner
         {
@@ -49,7 +48,6 @@ pub fn multi_realm_tokens(state: &dyn StateRead) -> BTreeSet<Serial> {
                 found.insert(Serial::from(serial));
             }
         }
-        ControlFlow::Continue(())
     });
     found
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use crate::context::Context;
 use crate::policy::Policy;
 use crate::policy::catalogue::authentication::OTPPIN;
-use crate::record::{Key, Record, SignedOutV1, key};
+use crate::record::{Key, SignedOutV1, key};
 use crate::state::txn::Revision;
 use crate::user::{ApplicationName, PolicyName};
 
@@ -35,26 +35,23 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
     }
     let before = cx.view.configuration();
     let sets_pin = |policy: &Policy| policy.explicit_value(&OTPPIN).is_some();
-    let changes_pin = |name: &PolicyName, written: Option<Record>| {
-        let new = if let Some(Record::Policy(new)) = written {
-            Some(Policy::compile(name.clone(), new))
-        } else {
-            None
-        };
+    let changes_pin = |name: &PolicyName| {
+        let new = cx.view.peek(&key::Policy(name.clone())).map(|new| Policy::compile(name.clone(), new));
         let old = before.policies.get(name).map(AsRef::as_ref);
         old.map(|old| &old.fields) != new.as_ref().map(|new| &new.fields)
             && old.into_iter().chain(&new).any(sets_pin)
     };
     let mut markers = BTreeSet::new();
     for key in cx.view.written_keys() {
-        let written = || cx.view.peek(key);
         if let Key::Policy(name) = key
-            && changes_pin(name, written())
+            && changes_pin(name)
         {
             markers.insert(marker_key(None));
         } else if let Key::Application(name) = key
             && let Some(old) = before.applications.get(name)
-            && written()
+            && cx
+                .view
+                .peek(key)
                 .and_then(|new| new.to_application())
                 .is_none_or(|new| new.first_factor != old.record.first_factor)
         {

@@ -1,7 +1,6 @@
 //! Checks on the result of a whole change, whose intermediate states do not matter.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use tessera_texts::text;
@@ -132,11 +131,10 @@ pub(super) fn check_orphans(
                 cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
             }
         }
-        state.tokens("", &mut |_, _, token, _| {
+        state.for_each_token(|_, token| {
             if let Some(count) = token.owner.and_then(|owner| counts.get_mut(owner.resolver.as_str())) {
                 *count += 1;
             }
-            ControlFlow::Continue(())
         });
     }
     for (spec, count) in counts.into_iter().filter(|(_, count)| *count > 0) {

@@ -61,11 +61,7 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
         return;
     }
     let mut realms: BTreeSet<_> = cx.view.configuration().realms.keys().cloned().collect();
-    realms.extend(
-        cx.view
-            .written_keys()
-            .filter_map(|key| if let Key::Realm(name) = key { Some(name.clone()) } else { None }),
-    );
+    realms.extend(cx.view.written().into_iter().map(|key::Realm(name)| name));
     realms.remove(&RealmName::from(ADMIN_REALM));
     update(cx, |cx, history| {
         for key in cx.view.written_keys() {

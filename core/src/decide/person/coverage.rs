@@ -3,7 +3,6 @@
 //! There it rules out even the exemptions that name the realm. That does not make a token valid for logins.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use crate::context::Context;
 use crate::decide::directory::known_logins::required_factors;
@@ -86,12 +85,11 @@ pub(super) fn scan_realms(cx: &Context<'_>, resolver: &ResolverSpec) -> Option<V
     let (records, mut has_tokens) = (required_factors(cx, resolver), false);
     let recorded = records.iter().flat_map(|found| found.removed_in.iter().chain(&found.upstream_in));
     let mut names: BTreeSet<_> = recorded.map(RealmName::as_str).collect();
-    cx.view.untracked_state().tokens("", &mut |_, _, token, _| {
+    cx.view.untracked_state().for_each_token(|_, token| {
         if token.owner.is_some_and(|owner| owner.resolver == *resolver.as_str()) {
             has_tokens = true;
             names.extend(token.realms.iter().map(|realm| realm.as_str()));
         }
-        ControlFlow::Continue(())
     });
     (has_tokens || !names.is_empty()).then(|| names.into_iter().map(RealmName::from).collect())
 }

@@ -2,7 +2,6 @@
 
 use crate::policy::NO_REALM;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 
 use crate::record::{IndexKey, OwnerHead, TokenHead};
 use crate::state::{StateRead, stored_tokens};
@@ -136,16 +135,9 @@ pub(crate) fn is_in_realm(token: &TokenHead<'_>, realm: &RealmName) -> bool {
 
 type TokenVisitor<'a> = &'a mut dyn FnMut(&str, &TokenHead<'_>);
 
-pub(crate) fn for_each_token(state: &dyn StateRead, visit: TokenVisitor<'_>) {
-    state.tokens("", &mut |serial, _, token, _| {
-        visit(serial, &token);
-        ControlFlow::Continue(())
-    });
-}
-
 pub(crate) fn for_each_token_in_realm(state: &dyn StateRead, realm: &RealmName, visit: TokenVisitor<'_>) {
     if realm.as_str() == NO_REALM {
-        return for_each_token(state, &mut |serial, token| {
+        return state.for_each_token(|serial, token| {
             if token.realms.is_empty() {
                 visit(serial, token);
             }

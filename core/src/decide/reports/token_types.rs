@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use super::token_counts::for_each_token;
 use crate::context::{Context, Request};
 use crate::decide::rights::granted_realms;
 use crate::decision::Stop;
@@ -21,7 +20,7 @@ impl Request for CountTokenTypes {
         let granted = granted_realms(cx, &[])?;
         let mut counts = BTreeMap::new();
         if !granted.is_empty() {
-            for_each_token(cx.view.untracked_state(), &mut |_, token| {
+            cx.view.untracked_state().for_each_token(|_, token| {
                 if granted.covers_token_head(token) {
                     *counts.entry(token.token_type).or_default() += 1;
                 }

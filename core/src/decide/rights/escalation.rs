@@ -25,7 +25,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
 use crate::policy::{Identity, Policy, PolicyChanges, PolicySet, Scope};
-use crate::record::{Key, RealmV1, Record};
+use crate::record::{Key, RealmV1, Record, key};
 use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::settings::MODIFIED_KEY;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY, is_branding_key};
@@ -86,16 +86,12 @@ pub(crate) fn check_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> 
 
 /// Returns the policies that the current request has written or deleted so far.
 pub(crate) fn pending_policies(cx: &mut Context<'_>) -> PolicyChanges {
-    let keys: Vec<Key> =
-        cx.view.written_keys().filter(|key| matches!(key, Key::Policy(_))).cloned().collect();
-    let change = |key: Key| match (cx.view.get(&key), key) {
-        (Some(Record::Policy(record)), Key::Policy(name)) => {
-            Some((name.clone(), Some(Arc::new(Policy::compile(name, record)))))
-        }
-        (None, Key::Policy(name)) => Some((name, None)),
-        _ => None,
+    let keys = cx.view.written();
+    let change = |key: key::Policy| {
+        let policy = cx.view.get(&key).map(|record| Arc::new(Policy::compile(key.0.clone(), record)));
+        (key.0, policy)
     };
-    keys.into_iter().filter_map(change).collect()
+    keys.into_iter().map(change).collect()
 }
 
 /// Fails if roles exist and the changes would grant permissions to users who are not named.

@@ -8,7 +8,7 @@ use crate::context::{Context, Request};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::person::factor::stored_awaits_setup;
 use crate::decide::reports::token_counts::{
-    Counts, TokenCounter, TokenStatus, for_each_token, for_each_token_in_realm, is_in_realm,
+    Counts, TokenCounter, TokenStatus, for_each_token_in_realm, is_in_realm,
 };
 use crate::decide::rights::{require, visible_realms};
 use crate::decision::{Refusal, Stop};
@@ -67,7 +67,7 @@ impl Request for CountTokens {
         let mut tallies: Vec<(RealmName, TokenCounter)> =
             realms.into_iter().map(|realm| (realm, TokenCounter::default())).collect();
         let (state, mut pending, mut pending_total) = (cx.view.untracked_state(), BTreeMap::new(), 0);
-        for_each_token(state, &mut |serial, token| {
+        state.for_each_token(|serial, token| {
             let awaits_setup = stored_awaits_setup(state, serial, token);
             let is_pending = awaits_setup && !token.active;
             let mut counted = false;

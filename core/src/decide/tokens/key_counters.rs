@@ -227,11 +227,7 @@ fn counters_of_person(
 
 /// Returns the tokens of which the current request may have consumed an OTP.
 fn advanced_tokens(cx: &mut Context<'_>) -> Vec<Serial> {
-    let written = cx
-        .view
-        .written_keys()
-        .filter_map(|key| if let Key::Usage(serial) = key { Some(serial.clone()) } else { None });
-    let mut serials: Vec<Serial> = written.collect();
+    let mut serials: Vec<Serial> = cx.view.written().into_iter().map(|key::Usage(serial)| serial).collect();
     serials.retain(|serial| {
         let after = cx.view.usage(serial);
         let has_codes = !after.info.is_empty() && !tan::used_indexes(&after).is_empty();

@@ -9,7 +9,7 @@ use crate::context::view::TokenChange;
 use crate::decide::tokens::owner_notices::has_new_pin;
 use crate::decide::tokens::revocation::has_new_credential;
 use crate::decide::tokens::undo_journal::{entries_of, supersede, supersede_except_seeds};
-use crate::record::{Key, Record, UndoAction};
+use crate::record::{UndoAction, key};
 use crate::user::Serial;
 
 pub(crate) fn supersede_entries(cx: &mut Context<'_>) {
@@ -44,11 +44,7 @@ pub(crate) fn supersede_entries(cx: &mut Context<'_>) {
 
 /// Returns the tokens whose change the request has already accounted for, by adding or removing an entry.
 fn journaled_serials(cx: &mut Context<'_>) -> BTreeSet<Serial> {
-    let keys: Vec<Key> = cx.view.written_keys().filter(|key| matches!(key, Key::Undo(_))).cloned().collect();
-    let state = cx.view.untracked_state();
-    let serial_of = |key: &Key| match (state.stored(key), cx.view.get(key)) {
-        (None, Some(Record::Undo(entry))) | (Some(Record::Undo(entry)), None) => Some(entry.serial.clone()),
-        _ => None,
-    };
-    keys.iter().filter_map(serial_of).collect()
+    let (keys, state) = (cx.view.written::<key::Undo>(), cx.view.untracked_state());
+    let entries = keys.iter().filter_map(|key| state.stored(key).xor(cx.view.get(key)));
+    entries.map(|entry| entry.serial.clone()).collect()
 }

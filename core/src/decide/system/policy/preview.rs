@@ -2,7 +2,6 @@
 //! affects, and who could still edit policies.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::explain::{PolicyExplanation, explain_action, find_subject};
@@ -293,7 +292,7 @@ fn estimate_impact(cx: &mut Context<'_>, policy: &Policy) -> PolicyImpact {
     let resolvers: BTreeSet<&str> =
         realms.iter().flat_map(|(_, realm)| &realm.resolvers).map(|spec| spec.as_str()).collect();
     let mut owners = BTreeSet::new();
-    cx.view.untracked_state().tokens("", &mut |_, _, token, _| {
+    cx.view.untracked_state().for_each_token(|_, token| {
         if let Some(owner) = token.owner {
             // A token without a realm is valid in all of its owner's realms.
             let in_realms = if token.realms.is_empty() {
@@ -305,7 +304,6 @@ fn estimate_impact(cx: &mut Context<'_>, policy: &Policy) -> PolicyImpact {
                 owners.insert(owner);
             }
         }
-        ControlFlow::Continue(())
     });
     let coverage = policy.user().map_or(UserCoverage::Unknown, |users| users.coverage());
     let is_wildcard = |text: &str| text.split(['*', ' ', ';']).all(str::is_empty);

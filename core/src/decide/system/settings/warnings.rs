@@ -4,7 +4,7 @@ use super::{LegacyProviderKey, MANAGED_KEYS, public_url, writable_key};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::record::{Channel, Key, Record, SettingValue};
+use crate::record::{Channel, Key, Record, SettingValue, key};
 use crate::settings::branding::is_branding_key;
 use crate::settings::organizations::organization_resolver;
 use crate::settings::user_lookup::first_resolver_realm;
@@ -18,9 +18,8 @@ const INTERNAL_PREFIXES: [&str; 3] = ["SecretKey.Partition.", "PublicKey.Partiti
 
 /// Fails if a written setting does not exist, or names something that does not.
 pub(crate) fn check_written_names(cx: &mut Context<'_>) -> Result<(), Refusal> {
-    for key in cx.view.written_keys().cloned().collect::<Vec<_>>() {
-        if let Key::Setting(name) = &key
-            && let Some(Record::Setting(entry)) = cx.view.get(&key)
+    for key::Setting(name) in cx.view.written() {
+        if let Some(entry) = cx.view.get(&key::Setting(name.clone()))
             && let Some(problem) = unknown_name(cx, name.as_str(), &entry.value)
         {
             return Err(Refusal::Invalid(format!("{name} {problem}").into()).about("key"));
@@ -66,11 +65,7 @@ fn organization_warnings(cx: &mut Context<'_>, keys: &[Key]) -> Vec<String> {
 
 pub(super) fn public_url_warnings(cx: &mut Context<'_>) -> Vec<String> {
     let before = cx.view.configuration();
-    if !cx
-        .view
-        .written_keys()
-        .any(|key| matches!(key, Key::Setting(name) if name.as_str() == "selfservice.url"))
-    {
+    if !cx.view.is_written(&key::Setting("selfservice.url".into())) {
         return Vec::new();
     }
     let after = cx.view.pending_configuration(Some(before.policies.clone()));

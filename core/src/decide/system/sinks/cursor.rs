@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decision::Stop;
-use crate::record::{Key, Record, SinkCursorV1, SinkFailureV1, SinkFraming, SinkV1, key};
+use crate::record::{Key, SinkCursorV1, SinkFailureV1, SinkFraming, SinkV1, key};
 use crate::state::StateRead;
 use crate::user::SinkName;
 
@@ -25,15 +25,14 @@ pub fn framing(state: &dyn StateRead, name: &SinkName, sink: &SinkV1) -> SinkFra
 
 /// Creates and deletes cursors along with their sinks, whichever request wrote the sinks.
 pub(crate) fn follow_sink_writes(cx: &mut Context<'_>) {
-    let sink_name = |key: &Key| if let Key::Sink(name) = key { Some(name.clone()) } else { None };
-    for name in cx.view.written_keys().filter_map(sink_name).collect::<Vec<_>>() {
+    for key::Sink(name) in cx.view.written() {
         forget_outdated_framing(cx, &name);
-        let (sink, cursor) = (Key::Sink(name.clone()), Key::SinkCursor(name));
+        let (sink, cursor) = (key::Sink(name.clone()), key::SinkCursor(name));
         if cx.view.get(&sink).is_none() {
             cx.view.delete(cursor);
         } else if cx.view.read(&sink).is_none() {
             let position = cx.view.untracked_state().last_audit_row();
-            cx.view.put(cursor, Record::SinkCursor(Arc::new(SinkCursorV1 { position, failure: None })));
+            cx.view.put(cursor, SinkCursorV1 { position, failure: None });
         }
     }
 }

@@ -204,8 +204,8 @@ fn default_sink() -> SinkV1 {
 
 /// Counts the sinks, including pending writes.
 fn sink_count(cx: &mut Context<'_>) -> usize {
-    let mut keys: BTreeSet<Key> = cx.view.configuration().sinks.keys().cloned().map(Key::Sink).collect();
-    keys.extend(cx.view.written_keys().filter(|key| matches!(key, Key::Sink(_))).cloned());
+    let mut keys: BTreeSet<_> = cx.view.configuration().sinks.keys().cloned().map(key::Sink).collect();
+    keys.extend(cx.view.written::<key::Sink>());
     keys.into_iter().filter(|key| cx.view.get(key).is_some()).count()
 }
 

@@ -21,7 +21,7 @@ use crate::decision::facts::LongList;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{IndexKey, Key};
+use crate::record::{IndexKey, key};
 use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver};
 use crate::settings::organizations::Organizations;
 use crate::user::{Owner, ResolverName, ResolverSpec, Serial, UserEntry, UserId};
@@ -51,7 +51,7 @@ pub(super) fn move_tokens(
         cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
     }
     // An OpenID Connect subject takes a quarter of a token's space.
-    let subjects = cx.view.written_keys().filter(|key| matches!(key, Key::OidcSubject(_))).count();
+    let subjects = cx.view.written::<key::OidcSubject>().len();
     let tokens_max = (cx.view.bytes_max() / BYTES_PER_TOKEN / 1000 * 1000).saturating_sub(subjects / 4);
     let (mut moving, mut total) = (Vec::<(Serial, UserId)>::new(), 0);
     cx.view.untracked_state().tokens("", &mut |serial, _, token, _| {
