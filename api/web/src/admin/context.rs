@@ -10,15 +10,16 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use tessera_core::settings::LastAccess;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
 use tessera_core::user::RealmName;
-use tessera_texts::{Language, text};
+use tessera_texts::{Label, Language, text};
 
 use super::flash::{self, Flash, session_csrf};
 use super::health_cache::HealthCache;
 use crate::brand::Brand;
-use crate::components::{Timestamp, Tone};
+use crate::components::{Form, Timestamp, Tone};
 use crate::layout::{AdminLayout, Health, Notice, Section};
 use crate::local_time;
 
@@ -32,6 +33,10 @@ pub(crate) struct AdminContext {
     pub(crate) zone: Zone,
     /// False if no login asks for a token's PIN.
     pub(crate) uses_token_pins: bool,
+    /// For how many days a change to a token can be undone.
+    pub(crate) undo_days: u32,
+    pub(crate) records_last_login: bool,
+    pub(crate) has_public_url: bool,
     brand: Brand,
     section: Option<Section>,
     pub(crate) administrator: String,
@@ -78,6 +83,9 @@ impl AdminContext {
             now: admin.now,
             zone: page_request.display_zone(configuration),
             uses_token_pins: configuration.uses_token_pins(),
+            undo_days: configuration.settings.undo_days(),
+            records_last_login: configuration.settings.last_access() != LastAccess::Off,
+            has_public_url: configuration.settings.selfservice_base_url().is_some(),
             brand: Brand::load(configuration),
             section: None,
             administrator: admin.login,
@@ -90,6 +98,10 @@ impl AdminContext {
     /// Returns true if the administrator has `right`, such as `admin/enable`, in any realm.
     pub(crate) fn has_right(&self, right: &str) -> bool {
         self.rights.has_right_in_any_realm(right)
+    }
+
+    pub(crate) fn may_write(&self) -> bool {
+        self.has_right("system/write")
     }
 
     /// Fails unless the administrator has `right` in some realm, so that a page can deny access up front.
@@ -170,7 +182,49 @@ impl AdminContext {
         all.any(|right| right.starts_with("admin/init"))
     }
 
+    /// Returns true if there are no user realms yet and the administrator may add a resolver.
+    pub(crate) fn needs_resolver(&self) -> bool {
+        self.realms().next().is_none() && self.may_write()
+    }
+
+    pub(crate) const fn say(&self, label: Label) -> &'static str {
+        self.language.say(label)
+    }
+
+    /// An empty `action` posts to the current page.
+    pub(crate) fn form<'a>(&'a self, action: &'a str) -> Form<'a> {
+        Form { action, csrf: &self.csrf }
+    }
+
+    pub(crate) fn local_time(&self, at: UnixMillis) -> Timestamp {
+        local_time::localize(&self.zone, self.now, at)
+    }
+
     pub(crate) fn timestamp(&self, call: &Call, at: UnixMillis) -> Timestamp {
         local_time::localize(&call.page_request.display_zone(&call.shared.node.configuration()), self.now, at)
+    }
+}
+
+#[cfg(test)]
+impl AdminContext {
+    pub(crate) fn with_rights(language: Language, rights: &[&str]) -> Self {
+        let global_permissions = rights.iter().map(|right| (*right).to_owned()).collect();
+        Self {
+            language,
+            csrf: "c".to_owned(),
+            rights: AdminView { global_permissions, ..AdminView::default() },
+            now: UnixMillis(0),
+            zone: Zone::default(),
+            uses_token_pins: true,
+            undo_days: 0,
+            records_last_login: false,
+            has_public_url: false,
+            brand: Brand::load(&Configuration::default()),
+            section: None,
+            administrator: "admin".to_owned(),
+            is_local: true,
+            health: None,
+            serious_findings: 0,
+        }
     }
 }

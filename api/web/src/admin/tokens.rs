@@ -7,6 +7,7 @@ mod edit;
 pub(crate) mod handler;
 pub(crate) mod link_page;
 pub(crate) mod lost;
+pub(crate) mod permissions;
 pub(crate) mod row;
 mod search;
 mod shown_owners;

@@ -12,7 +12,7 @@ use tessera_core::decide::admins::roles::{HolderParams, ListRoles, RemoveRole, S
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 use tessera_core::decide::users::realm::GetRealms;
-use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
+use tessera_core::decide::users::search::FindUsers;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::{Administrator, Caller};
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
@@ -20,34 +20,31 @@ use tessera_core::user::{RealmName, ResolverSpec};
 use tessera_texts::text;
 
 use super::role_form::RoleForm;
-use super::view::{AdminResolver, AdministratorsPage, Dialog, LocalAdmin};
+use super::view::{AdministratorsPage, LocalAdmin};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, revision_input};
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::link_page::link_page;
-use crate::admin::tokens::row::entry_name;
 use crate::components::form::form_problem;
 use crate::components::group_picker::GroupPicker;
 use crate::components::role::holder_label;
 use crate::layout::Section;
 
 const PAGE: &str = Tab::Administrators.url();
-const MAX_LISTED_USERS: usize = 10;
 
 pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
     let username =
         call.params.text("username").or(call.params.text("about")).unwrap_or_default().trim().to_owned();
     let Some(action) = call.params.get_owned("action") else {
-        let dialog = call.params.text("ask").map(Dialog::parse).unwrap_or_default();
-        return render_page(&call, dialog, &username, None).await;
+        return render_page(&call, call.params.text("ask").unwrap_or_default(), &username, None).await;
     };
     match run_action(&mut call, &action, &username).await {
         Ok(reply) => Ok(reply),
         Err(failure) => {
             // A stale dialog closes, because it would pass off its old role as the current one.
             let is_stale = matches!(&failure, Failure::Refused { refusal, .. } if refusal.is_stale());
-            let dialog = if is_stale { Dialog::Closed } else { Dialog::parse(&action) };
+            let dialog = if is_stale { "" } else { &action };
             render_page(&call, dialog, &username, Some(form_problem(&call, failure)?)).await
         }
     }
@@ -83,11 +80,8 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
         }
         "own" => {
             let old = call.params.take_secret("old_password");
-            call.run_as_action(
-                "tools/setPassword",
-                ChangeOwnPassword { old_password: old, new: password.clone() },
-            )
-            .await?;
+            let request = ChangeOwnPassword { old_password: old, new: password.clone() };
+            call.run_as_action("tools/setPassword", request).await?;
             let login = local_admin_username(call).unwrap_or_default().to_owned();
             let request = AdminLogin { login, password: password.unwrap_or_default() };
             return sign_in_again(call, request).await;
@@ -128,13 +122,7 @@ async fn invite(call: &Call, holder: HolderParams) -> Result<Option<Reply>, Fail
         return Ok(None);
     };
     let ctx = AdminContext::open(call, Section::Administrators).await?;
-    let page = link_page(
-        ctx.language,
-        invitation.link.expose(),
-        None,
-        &ctx.timestamp(call, invitation.expires_at),
-        PAGE,
-    );
+    let page = link_page(&ctx, invitation.link.expose(), None, invitation.expires_at, PAGE);
     Ok(Some(ctx.page(Tab::Administrators.name(ctx.language), &page, None)))
 }
 
@@ -154,25 +142,33 @@ async fn sign_in_again(call: &Call, request: AdminLogin) -> Result<Reply, Failur
 
 async fn render_page(
     call: &Call,
-    dialog: Dialog,
+    dialog: &str,
     username: &str,
     problem: Option<String>,
 ) -> Result<Reply, Failure> {
     let revision = revision_input(call);
     let ctx = AdminContext::open(call, Section::Administrators).await?;
     // Any administrator may change their own password.
-    let show_lists = dialog != Dialog::ChangeOwnPassword || ctx.has_right("system/read");
+    let show_lists = dialog != "own" || ctx.has_right("system/read");
     let (locals, resolvers) = match show_lists {
-        true => (local_admins(call).await?, admin_resolvers(call, &ctx).await?),
+        true => (local_admins(call).await?, other_resolvers(call).await?),
         false => (Vec::new(), Vec::new()),
     };
+    let may_view = ctx.rights.has_right_in_realms("admin/userlist", &[RealmName::from(ADMIN_REALM)]);
+    let users = match may_view && !resolvers.is_empty() {
+        true => {
+            let request = FindUsers { text: String::new(), realm: Some(ADMIN_REALM.to_owned()) };
+            Some(call.run_as_action("admin/userlist", request).await?)
+        }
+        false => None,
+    };
     // A crafted link must not be able to inject arbitrary text into a dialog.
-    let is_unknown = matches!(dialog, Dialog::Password | Dialog::Remove)
+    let is_unknown = matches!(dialog, "password" | "remove")
         && problem.is_none()
         && locals.iter().all(|local| local.login != username);
     let roles = if show_lists { call.run_as_action("admins/roles", ListRoles).await? } else { Vec::new() };
     let mut form = RoleForm::read(&call.params, &call.shared.node.configuration());
-    if matches!(dialog, Dialog::DirectoryRole) {
+    if dialog == "directory" {
         form.groups = GroupPicker::load(call, "").await;
     }
     let holder = form.holder.parse().ok().filter(|_| problem.is_none());
@@ -185,15 +181,15 @@ async fn render_page(
         caller_resolver: call.caller.administrator.as_ref().map_or("", |caller| name_of(&caller.resolver)),
         local_admins: &locals,
         resolvers: &resolvers,
-        dialog: if is_unknown { Dialog::Closed } else { dialog },
+        users: users.as_ref(),
+        action: if is_unknown { "" } else { dialog },
         username,
         problem: problem.as_deref(),
         may_list: show_lists,
-        may_write: ctx.has_right("system/write"),
-        csrf: &ctx.csrf,
+        ctx: &ctx,
         revision: &revision,
     };
-    Ok(ctx.page_with_flash(call, Tab::Administrators.name(ctx.language), &page.render(ctx.language)))
+    Ok(ctx.page_with_flash(call, Tab::Administrators.name(ctx.language), &page.render()))
 }
 
 /// Returns the resolvers of the admin realm.
@@ -225,38 +221,10 @@ async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
     Ok(locals)
 }
 
-async fn admin_resolvers(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminResolver>, Failure> {
-    let specs: Vec<ResolverSpec> =
-        resolvers(call).await?.into_iter().filter(|spec| !is_local_admin_resolver(spec)).collect();
+async fn other_resolvers(call: &Call) -> Result<Vec<ResolverSpec>, Failure> {
+    let mut specs = resolvers(call).await?;
     // When roles are in use, users of these resolvers are not automatically administrators.
-    if specs.is_empty() || call.shared.node.configuration().policies.has_roles() {
-        return Ok(Vec::new());
-    }
-    let may_view = ctx.rights.has_right_in_realms("admin/userlist", &[RealmName::from(ADMIN_REALM)]);
-    let found = match may_view {
-        true => {
-            let request = FindUsers { text: String::new(), realm: Some(ADMIN_REALM.to_owned()) };
-            Some(call.run_as_action("admin/userlist", request).await?)
-        }
-        false => None,
-    };
-    Ok(specs.iter().map(|spec| admin_resolver(spec, found.as_ref())).collect())
-}
-
-fn admin_resolver(spec: &ResolverSpec, found: Option<&UserSearchResult>) -> AdminResolver {
-    let name = name_of(spec).to_owned();
-    let Some(found) = found else {
-        return AdminResolver { name, is_reachable: true, users: Vec::new(), total: None };
-    };
-    let matching_users = found.users.iter().filter(|user| user.owner.resolver == *spec);
-    let total = u64::try_from(matching_users.clone().count()).unwrap_or(u64::MAX);
-    let names = matching_users
-        .take(MAX_LISTED_USERS)
-        .map(|user| format!("{} ({})", entry_name(&user.entry), user.entry.login));
-    AdminResolver {
-        is_reachable: !found.unavailable_resolvers.contains(&name),
-        users: names.collect(),
-        total: Some(total),
-        name,
-    }
+    let has_roles = call.shared.node.configuration().policies.has_roles();
+    specs.retain(|spec| !has_roles && !is_local_admin_resolver(spec));
+    Ok(specs)
 }

@@ -3,47 +3,26 @@
 use maud::{Html, html};
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decide::admins::roles::RoleEntry;
+use tessera_core::decide::users::search::UserSearchResult;
 use tessera_core::policy::role::{Holder, Role};
+use tessera_core::resolver::resolver_name::name_of;
+use tessera_core::user::ResolverSpec;
 use tessera_texts::{Language, msg, say};
 
 use super::PAGE;
 use super::rights_summary::rights_summary;
 use super::role_form::RoleForm;
 use super::role_parts::{change_role_button, role_summary};
+use crate::admin::context::AdminContext;
 use crate::admin::resolvers::view::user_count;
 use crate::admin::settings::view::Tab;
+use crate::admin::tokens::row::entry_name;
 use crate::components::form::{alert, dialog_buttons, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, button, field, hidden_input};
+use crate::components::{Icon, button, field, hidden_input};
 use crate::layout::Section;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Dialog {
-    #[default]
-    Closed,
-    Add,
-    Password,
-    /// Change the caller's own password.
-    ChangeOwnPassword,
-    Remove,
-    ChangeRole,
-    /// Assign a role to a directory group or user.
-    DirectoryRole,
-}
-
-impl Dialog {
-    pub(crate) fn parse(name: &str) -> Self {
-        match name {
-            "role" => Self::ChangeRole,
-            "directory" => Self::DirectoryRole,
-            "add" => Self::Add,
-            "password" => Self::Password,
-            "own" => Self::ChangeOwnPassword,
-            "remove" => Self::Remove,
-            _ => Self::Closed,
-        }
-    }
-}
+const MAX_LISTED_USERS: usize = 10;
 
 #[derive(Clone, Debug)]
 pub(crate) struct LocalAdmin {
@@ -52,75 +31,68 @@ pub(crate) struct LocalAdmin {
     pub(crate) is_caller: bool,
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct AdminResolver {
-    pub(crate) name: String,
-    pub(crate) is_reachable: bool,
-    /// Full name and username of the first few users.
-    pub(crate) users: Vec<String>,
-    /// `None` if the caller may not list users.
-    pub(crate) total: Option<u64>,
-}
-
-#[derive(Clone, Debug)]
 pub(crate) struct AdministratorsPage<'a> {
+    pub(crate) ctx: &'a AdminContext,
     pub(crate) local_admins: &'a [LocalAdmin],
-    pub(crate) resolvers: &'a [AdminResolver],
+    /// The other resolvers of the admin realm, if all of their users are administrators.
+    pub(crate) resolvers: &'a [ResolverSpec],
+    /// The users of those resolvers; `None` if the caller may not list them.
+    pub(crate) users: Option<&'a UserSearchResult>,
     pub(crate) roles: &'a [RoleEntry],
     pub(crate) form: &'a RoleForm,
     pub(crate) caller_resolver: &'a str,
-    pub(crate) dialog: Dialog,
+    /// The action whose dialog is open, if it has one.
+    pub(crate) action: &'a str,
     pub(crate) username: &'a str,
     pub(crate) problem: Option<&'a str>,
     /// False if the caller may only change their own password.
     pub(crate) may_list: bool,
-    pub(crate) may_write: bool,
-    pub(crate) csrf: &'a str,
     pub(crate) revision: &'a Html,
 }
 
 impl AdministratorsPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Html {
+    pub(crate) fn render(&self) -> Html {
+        let dialog = self.dialog();
         if !self.may_list {
             return html! {
                 div.work.person.settings {
-                    div.head { h1 { (language.say(msg::admin_account)) } }
-                    (self.render_dialog(language))
+                    div.head { h1 { (self.ctx.say(msg::admin_account)) } }
+                    @if let Some(dialog) = dialog { (dialog) }
                 }
             };
         }
         html! {
             div.work.person.settings {
                 div.head {
-                    h1 { (Tab::Administrators.name(language)) }
-                    @if self.may_write && self.dialog == Dialog::Closed {
-                        (button("main", &format!("{PAGE}?ask=add"), Some(Icon::Plus), language.say(msg::admin_new_administrator)))
+                    h1 { (Tab::Administrators.name(self.ctx.language)) }
+                    @if self.ctx.may_write() && dialog.is_none() {
+                        (button("main", &format!("{PAGE}?ask=add"), Some(Icon::Plus), self.ctx.say(msg::admin_new_administrator)))
                     }
                 }
-                (Tab::Administrators.links(language))
-                (self.render_dialog(language))
-                (self.local_section(language))
-                (self.role_sections(language))
-                @if !self.resolvers.is_empty() { (self.resolver_section(language)) }
+                (Tab::Administrators.links(self.ctx.language))
+                (dialog.unwrap_or_else(|| alert(self.problem)))
+                (self.local_section())
+                (self.role_sections())
+                @if !self.resolvers.is_empty() { (self.resolver_section()) }
             }
         }
     }
 
-    fn local_section(&self, language: Language) -> Html {
+    fn local_section(&self) -> Html {
         html! {
             section {
-                div.head { h2 { (language.say(msg::admin_local_administrators)) } }
+                div.head { h2 { (self.ctx.say(msg::admin_local_administrators)) } }
                 ul.card.items.lines {
-                    @for local in self.local_admins { (self.local_row(language, local)) }
+                    @for local in self.local_admins { (self.local_row(local)) }
                 }
                 p.soft.small {
-                    (language.say(msg::admin_local_administrators_can_sign))
+                    (self.ctx.say(msg::admin_local_administrators_can_sign))
                 }
             }
         }
     }
 
-    fn local_row(&self, language: Language, local: &LocalAdmin) -> Html {
+    fn local_row(&self, local: &LocalAdmin) -> Html {
         let holder = Holder::Local(local.login.clone());
         let role = self.role_of(&holder).filter(|entry| entry.role != Role::Custom);
         let ask = |class: &str, ask: &str, text: &str| {
@@ -130,125 +102,115 @@ impl AdministratorsPage<'_> {
             li {
                 (Icon::People)
                 div.holder {
-                    h3 { (local.login) @if local.is_caller { " " span.soft { (language.say(msg::admin_you)) } } }
-                    @if let Some(entry) = role { (role_summary(language, entry)) }
-                    @else { p.soft { (rights_summary(language, &local.rights)) } }
+                    h3 { (local.login) @if local.is_caller { " " span.soft { (self.ctx.say(msg::admin_you)) } } }
+                    @if let Some(entry) = role { (role_summary(self.ctx.language, entry)) }
+                    @else { p.soft { (rights_summary(self.ctx.language, &local.rights)) } }
                 }
                 div.buttons {
-                    (self.new_token_button(language, &holder))
-                    @if self.may_write { (change_role_button(language, &holder)) }
+                    (self.new_token_button(&holder))
+                    @if self.ctx.may_write() { (change_role_button(self.ctx.language, &holder)) }
                     @if local.is_caller {
-                        (ask("", "own", language.say(msg::admin_change_password)))
-                    } @else if self.may_write {
-                        (ask("", "password", language.say(msg::admin_reset_password)))
+                        (ask("", "own", self.ctx.say(msg::admin_change_password)))
+                    } @else if self.ctx.may_write() {
+                        (ask("", "password", self.ctx.say(msg::admin_reset_password)))
                     }
-                    @if self.may_write && self.local_admins.len() > 1 { (ask("stop", "remove", language.say(msg::common_remove))) }
+                    @if self.ctx.may_write() && self.local_admins.len() > 1 { (ask("stop", "remove", self.ctx.say(msg::common_remove))) }
                 }
             }
         }
     }
 
-    fn resolver_section(&self, language: Language) -> Html {
+    fn resolver_section(&self) -> Html {
         html! {
             section {
                 div.head {
-                    h2 { (language.say(msg::admin_from_resolvers)) }
-                    a href="/manage/stores" { (language.say(msg::common_resolvers)) }
+                    h2 { (self.ctx.say(msg::admin_from_resolvers)) }
+                    a href="/manage/stores" { (self.ctx.say(msg::common_resolvers)) }
                 }
-                ul.card.items.lines { @for resolver in self.resolvers { (resolver.render(language)) } }
+                ul.card.items.lines { @for resolver in self.resolvers { (self.resolver_row(resolver)) } }
                 p.soft.small {
-                    (language.say(msg::admin_resolver_checks_their_passwords))
-                    (policy_links(language)) "."
+                    (self.ctx.say(msg::admin_resolver_checks_their_passwords))
+                    (policy_links(self.ctx.language)) "."
                 }
             }
         }
     }
 
-    fn render_dialog(&self, language: Language) -> Html {
+    fn dialog(&self) -> Option<Html> {
         let username = self.username;
-        let (title, text, fields, class, action, verb) = match self.dialog {
-            Dialog::Closed => return alert(self.problem),
-            Dialog::ChangeRole => return self.change_role_dialog(language),
-            Dialog::DirectoryRole => return self.directory_dialog(language),
-            Dialog::Add => (
-                language.say(msg::admin_new_administrator).to_owned(),
-                language.say(msg::admin_then_get_link_with),
-                html! { (username_field(language, username)) (new_password_field(language, false)) (self.form.role_fields(language)) },
-                "main",
-                "add",
-                language.say(msg::common_add),
+        let (title, text, fields) = match self.action {
+            "role" => return Some(self.change_role_dialog()),
+            "directory" => return Some(self.directory_dialog()),
+            "add" => (
+                self.ctx.say(msg::admin_new_administrator),
+                msg::admin_then_get_link_with,
+                html! { (username_field(self.ctx.language, username)) (new_password_field(self.ctx.language, false)) (self.form.role_fields(self.ctx.language)) },
             ),
-            Dialog::Password => (
-                say!(language, admin_new_password_for_username, username),
-                language.say(msg::admin_existing_sessions_end_immediately),
-                html! { (hidden_input("username", username)) (new_password_field(language, true)) },
-                "main",
-                "password",
-                language.say(msg::common_save),
+            "password" => (
+                &*say!(self.ctx.language, admin_new_password_for_username, username),
+                msg::admin_existing_sessions_end_immediately,
+                html! { (hidden_input("username", username)) (new_password_field(self.ctx.language, true)) },
             ),
-            Dialog::ChangeOwnPassword => (
-                language.say(msg::admin_change_password_label).to_owned(),
-                language.say(msg::admin_will_stay_signed_in),
-                html! { (old_password_field(language)) (new_password_field(language, false)) },
-                "main",
-                "own",
-                language.say(msg::common_save),
+            "own" => (
+                self.ctx.say(msg::admin_change_password_label),
+                msg::admin_will_stay_signed_in,
+                html! { (old_password_field(self.ctx.language)) (new_password_field(self.ctx.language, false)) },
             ),
-            Dialog::Remove => (
-                say!(language, admin_remove_username, username),
-                self.removal_warning(language),
+            "remove" => (
+                &*say!(self.ctx.language, admin_remove_username, username),
+                match self.local_admins.iter().any(|local| local.is_caller && local.login == username) {
+                    true => msg::admin_own_account_will_signed,
+                    false => msg::admin_their_sessions_end_immediately,
+                },
                 html! { (hidden_input("username", username)) (self.revision) },
-                "stop",
-                "remove",
-                language.say(msg::common_remove_label),
             ),
+            _ => return None,
+        };
+        let (class, verb) = match self.action {
+            "add" => ("main", msg::common_add),
+            "remove" => ("stop", msg::common_remove_label),
+            _ => ("main", msg::common_save),
         };
         let content = html! {
             h2 { (title) }
-            p.soft { (text) }
+            p.soft { (self.ctx.say(text)) }
             (alert(self.problem))
             (fields)
-            (dialog_buttons(language, class, action, verb, if self.may_list { PAGE } else { Section::Dashboard.url() }))
+            (dialog_buttons(self.ctx.language, class, self.action, self.ctx.say(verb), if self.may_list { PAGE } else { Section::Dashboard.url() }))
         };
-        Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
+        Some(self.ctx.form(PAGE).wrap("question card ask", &content))
     }
 
-    fn removal_warning(&self, language: Language) -> &'static str {
-        if self.local_admins.iter().any(|local| local.is_caller && local.login == self.username) {
-            language.say(msg::admin_own_account_will_signed)
-        } else {
-            language.say(msg::admin_their_sessions_end_immediately)
-        }
-    }
-}
-
-impl AdminResolver {
-    fn render(&self, language: Language) -> Html {
-        let remaining = self
-            .total
-            .unwrap_or_default()
-            .saturating_sub(u64::try_from(self.users.len()).unwrap_or(u64::MAX));
+    fn resolver_row(&self, spec: &ResolverSpec) -> Html {
+        let name = name_of(spec);
+        let is_reachable =
+            self.users.is_none_or(|found| found.unavailable_resolvers.iter().all(|other| other != name));
+        let users =
+            self.users.iter().flat_map(|found| &found.users).filter(|user| user.owner.resolver == *spec);
+        let names: Vec<String> =
+            users.map(|user| format!("{} ({})", entry_name(&user.entry), user.entry.login)).collect();
+        let (listed, remaining) = names.split_at(names.len().min(MAX_LISTED_USERS));
         html! {
             li {
                 (Icon::Database)
                 div {
-                    h3 { (self.name) }
+                    h3 { (name) }
                     p.soft {
-                        @if self.total.is_none() {
-                            (language.say(msg::admin_all_users_resolver))
-                        } @else if !self.is_reachable {
-                            (language.say(msg::admin_these_users_cannot_sign))
+                        @if self.users.is_none() {
+                            (self.ctx.say(msg::admin_all_users_resolver))
+                        } @else if !is_reachable {
+                            (self.ctx.say(msg::admin_these_users_cannot_sign))
                         } @else {
-                            (self.users.join(", "))
-                            @if remaining > 0 { (say!(language, admin_and_count_more, count = remaining)) }
+                            (listed.join(", "))
+                            @if !remaining.is_empty() { (say!(self.ctx.language, admin_and_count_more, count = remaining.len())) }
                         }
                     }
                 }
-                @if !self.is_reachable {
-                    (StatusStyle::Error.badge(&language.say(msg::common_unreachable)))
-                } @else if let Some(total) = self.total {
-                    @if total == 0 { (StatusStyle::Warn.badge(&language.say(msg::admin_no_users))) }
-                    @else { span.soft { (user_count(language, total)) } }
+                @if !is_reachable {
+                    (StatusStyle::Error.badge(&self.ctx.say(msg::common_unreachable)))
+                } @else if self.users.is_some() {
+                    @if names.is_empty() { (StatusStyle::Warn.badge(&self.ctx.say(msg::admin_no_users))) }
+                    @else { span.soft { (user_count(self.ctx.language, names.len() as u64)) } }
                 }
             }
         }

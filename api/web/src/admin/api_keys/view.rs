@@ -1,14 +1,26 @@
 //! Renders API keys, which applications use instead of a username and password.
 
+use std::sync::Arc;
+
 use maud::{Html, html};
+use tessera_api_http::params::Params;
+use tessera_core::record::ApiKeyV1;
+use tessera_core::time::UnixMillis;
 use tessera_texts::{Label, Language, msg, say};
 
+use crate::admin::context::AdminContext;
 use crate::admin::settings::view::Tab;
 use crate::components::form::{alert, checkbox, dialog_buttons, dropdown, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Timestamp, Tone, button, copyable_secret, field, hidden_input};
+use crate::components::{Icon, Note, Tone, button, copyable_secret, field, hidden_input};
 
-const PAGE: &str = "/manage/keys";
+pub(super) const PAGE: &str = Tab::Keys.url();
+pub(super) const DAY: u64 = 86_400;
+/// How far back to search the audit log for a key's last use.
+pub(super) const LOOKBACK_DAYS: u64 = 90;
+/// Keys that expire within this many days are highlighted.
+const EXPIRY_WARNING_DAYS: u64 = 14;
+const DEFAULT_LIFETIME_DAYS: &str = "90";
 
 /// Each scope with its description.
 const SCOPES: [(&str, Label); 11] = [
@@ -34,167 +46,142 @@ const LIFETIMES: [(&str, Label); 5] = [
     ("", msg::api_key_no_expiry),
 ];
 
-#[derive(Clone, Debug)]
-pub(crate) struct Key {
-    pub(crate) name: String,
-    pub(crate) scopes: Vec<String>,
-    pub(crate) created: Timestamp,
-    pub(crate) created_by: String,
-    pub(crate) expires_at: Option<Timestamp>,
-    pub(crate) expiry: Expiry,
-    /// `None` if the key was not used within the lookback period.
-    pub(crate) last_used: Option<Timestamp>,
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Expiry {
+enum Expiry {
     NotExpiringSoon,
-    /// Expires within two weeks.
     Soon,
     Expired,
 }
 
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Draft {
-    pub(crate) name: String,
-    /// Scope names without the `:read` suffix.
-    pub(crate) scopes: Vec<String>,
-    pub(crate) read_only: bool,
-    /// Lifetime in days; empty for no expiry.
-    pub(crate) lifetime_days: String,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(crate) enum Dialog {
-    #[default]
-    Closed,
-    Create(Draft),
-    Revoke(String),
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct ApiKeysPage<'a> {
-    pub(crate) keys: &'a [Key],
-    /// How many days of the audit log were searched for each key's last use, or `None` if the caller may not view the
-    /// log.
-    pub(crate) lookback_days: Option<u64>,
-    pub(crate) dialog: &'a Dialog,
-    pub(crate) problem: Option<&'a str>,
-    pub(crate) may_write: bool,
-    pub(crate) csrf: &'a str,
+pub(super) struct ApiKeysPage<'a> {
+    pub(super) ctx: &'a AdminContext,
+    /// Each key with its name and its last use, if that is within the lookback period.
+    pub(super) keys: &'a [(String, Arc<ApiKeyV1>, Option<UnixMillis>)],
+    pub(super) params: &'a Params,
+    /// The key that a dialog is about.
+    pub(super) name: &'a str,
+    pub(super) problem: Option<&'a str>,
 }
 
 impl ApiKeysPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Html {
-        let has_dialog = !matches!(self.dialog, Dialog::Closed);
+    pub(crate) fn render(&self) -> Html {
+        // Check that the key exists, so that a crafted link cannot put arbitrary text into the dialog.
+        let is_known = self.problem.is_some() || self.keys.iter().any(|(name, ..)| name == self.name);
+        let dialog = match self.params.text("action").or(self.params.text("ask")) {
+            Some("create") => Some(self.create_dialog()),
+            Some("revoke") if is_known => Some(self.revoke_dialog()),
+            Some(_) | None => None,
+        };
+        let has_dialog = dialog.is_some();
         html! {
             div.work.person.settings {
                 div.head {
-                    h1 { (Tab::Keys.name(language)) }
-                    @if self.may_write && !has_dialog {
-                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say(msg::api_key_new_key)))
+                    h1 { (Tab::Keys.name(self.ctx.language)) }
+                    @if self.ctx.may_write() && !has_dialog {
+                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), self.ctx.say(msg::api_key_new_key)))
                     }
                 }
-                (Tab::Keys.links(language))
-                @match self.dialog {
-                    Dialog::Closed => { (alert(self.problem)) }
-                    Dialog::Create(draft) => { (self.create_dialog(language, draft)) }
-                    Dialog::Revoke(name) => { (self.revoke_dialog(language, name)) }
-                }
+                (Tab::Keys.links(self.ctx.language))
+                (dialog.unwrap_or_else(|| alert(self.problem)))
                 @if self.keys.is_empty() {
                     @if !has_dialog {
                         div.empty {
-                            h2 { (language.say(msg::api_key_no_keys_yet)) }
-                            p.soft { (language.say(msg::api_key_applications_use_api_key)) }
+                            h2 { (self.ctx.say(msg::api_key_no_keys_yet)) }
+                            p.soft { (self.ctx.say(msg::api_key_applications_use_api_key)) }
                         }
                     }
                 } @else {
-                    ul.card.items.lines { @for key in self.keys { (self.key_row(language, key)) } }
-                    p.soft.small { (language.say(msg::api_key_policies_treat_key_as)) }
+                    ul.card.items.lines { @for (name, key, last_use) in self.keys { (self.key_row(name, key, *last_use)) } }
+                    p.soft.small { (self.ctx.say(msg::api_key_policies_treat_key_as)) }
                 }
             }
         }
     }
 
-    fn key_row(&self, language: Language, key: &Key) -> Html {
+    fn key_row(&self, name: &str, key: &ApiKeyV1, last_use: Option<UnixMillis>) -> Html {
+        let created_by = key.created_by.split('@').next().unwrap_or_default();
         html! {
             li {
                 (Icon::Key)
                 div {
-                    h3 { (key.name) " " span.code.soft { (key.scopes.join(", ")) } }
+                    h3 { (name) " " span.code.soft { (key.scopes.join(", ")) } }
                     p.soft {
-                        (language.say(msg::api_key_created)) (key.created.render_short(language))
-                        @if !key.created_by.is_empty() { (say!(language, api_key_by_created_by, created_by = key.created_by)) }
-                        @match (&key.last_used, self.lookback_days) {
-                            (Some(last), _) => { " · " (language.say(msg::common_last_used)) (last.render_long(language)) }
-                            (None, Some(days)) => { " · " (say!(language, api_key_not_used_for_days, days)) }
-                            (None, None) => {}
+                        (self.ctx.say(msg::api_key_created)) (self.ctx.local_time(key.created_at).render_short(self.ctx.language))
+                        @if !created_by.is_empty() { (say!(self.ctx.language, api_key_by_created_by, created_by)) }
+                        @if let Some(last) = last_use {
+                            " · " (self.ctx.say(msg::common_last_used)) (self.ctx.local_time(last).render_long(self.ctx.language))
+                        } @else if self.ctx.has_right("audit/view") {
+                            " · " (say!(self.ctx.language, api_key_not_used_for_days, days = LOOKBACK_DAYS))
                         }
                     }
                 }
-                (key.expiry_badge(language))
-                @if self.may_write {
-                    (button("stop", &format!("{PAGE}?ask=revoke&about={}", url_encode(&key.name)), None, language.say(msg::common_revoke)))
+                (expiry_badge(self.ctx, key))
+                @if self.ctx.may_write() {
+                    (button("stop", &format!("{PAGE}?ask=revoke&about={}", url_encode(name)), None, self.ctx.say(msg::common_revoke)))
                 }
             }
         }
     }
 
-    fn create_dialog(&self, language: Language, draft: &Draft) -> Html {
-        let say = |text| language.say(text);
+    fn create_dialog(&self) -> Html {
+        let (params, scopes) = (self.params, self.params.list("scope"));
+        let say = |text| self.ctx.say(text);
         let lifetimes = LIFETIMES.map(|(days, text)| (days, say(text)));
         let name = html! {
-            input.input name="name" id="name" value=(draft.name) autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
+            input.input name="name" id="name" value=(params.text("name").unwrap_or_default().trim()) autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
         };
         let content = html! {
-            h2 { (language.say(msg::api_key_new_key)) }
+            h2 { (self.ctx.say(msg::api_key_new_key)) }
             (alert(self.problem))
-            (field("name", language.say(msg::common_name), language.say(msg::api_key_identifies_application_in_policies), None, &name))
+            (field("name", self.ctx.say(msg::common_name), self.ctx.say(msg::api_key_identifies_application_in_policies), None, &name))
             fieldset.scopes {
-                legend.label { (language.say(msg::api_key_scopes)) }
+                legend.label { (self.ctx.say(msg::api_key_scopes)) }
                 @for (scope, text) in SCOPES {
                     label.tick {
-                        input type="checkbox" name="scope[]" value=(scope) checked[draft.scopes.iter().any(|known| known == scope)];
+                        input type="checkbox" name="scope[]" value=(scope) checked[scopes.iter().any(|known| known == scope)];
                         span { (say(text)) " " span.code.soft { (scope) } }
                     }
                 }
             }
-            (checkbox("read", "1", draft.read_only, language.say(msg::api_key_read_only)))
-            (field("days", language.say(msg::api_key_valid_for), "", None, &dropdown("days", &lifetimes, &draft.lifetime_days)))
-            (dialog_buttons(language, "main", "create", language.say(msg::api_key_create_key), PAGE))
+            (checkbox("read", "1", params.has("read"), self.ctx.say(msg::api_key_read_only)))
+            (field("days", self.ctx.say(msg::api_key_valid_for), "", None, &dropdown("days", &lifetimes, params.text("days").unwrap_or(DEFAULT_LIFETIME_DAYS))))
+            (dialog_buttons(self.ctx.language, "main", "create", self.ctx.say(msg::api_key_create_key), PAGE))
         };
-        Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
+        self.ctx.form(PAGE).wrap("question card ask", &content)
     }
 
-    fn revoke_dialog(&self, language: Language, name: &str) -> Html {
+    fn revoke_dialog(&self) -> Html {
         let content = html! {
-            h2 { (say!(language, api_key_revoke_name, name)) }
-            p.soft { (language.say(msg::api_key_applications_use_key_lose)) }
+            h2 { (say!(self.ctx.language, api_key_revoke_name, name = self.name)) }
+            p.soft { (self.ctx.say(msg::api_key_applications_use_key_lose)) }
             (alert(self.problem))
-            (hidden_input("name", name))
-            (dialog_buttons(language, "stop", "revoke", language.say(msg::common_revoke_label), PAGE))
+            (hidden_input("name", self.name))
+            (dialog_buttons(self.ctx.language, "stop", "revoke", self.ctx.say(msg::common_revoke_label), PAGE))
         };
-        Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
+        self.ctx.form(PAGE).wrap("question card ask", &content)
     }
 }
 
-impl Key {
-    fn expiry_badge(&self, language: Language) -> Html {
-        let Some(expires_at) = &self.expires_at else {
-            if matches!(self.expiry, Expiry::Expired) {
-                let text = language.say(msg::api_key_ended_by_restore);
-                return StatusStyle::Error.badge(&html! { (text) });
-            }
-            return html! { span.soft { (language.say(msg::api_key_never_expires)) } };
-        };
-        let (style, prefix) = match self.expiry {
-            Expiry::NotExpiringSoon => {
-                return html! { span.soft { (language.say(msg::api_key_until)) (expires_at.render_short(language)) } };
-            }
-            Expiry::Soon => (StatusStyle::Warn, language.say(msg::api_key_expires)),
-            Expiry::Expired => (StatusStyle::Error, language.say(msg::api_key_expired)),
-        };
-        style.badge(&html! { (prefix) (expires_at.render_short(language)) })
+fn expiry(now: UnixMillis, expires_at: Option<UnixMillis>) -> Expiry {
+    match expires_at {
+        Some(end) if end <= now => Expiry::Expired,
+        Some(end) if end <= now.plus_seconds(EXPIRY_WARNING_DAYS * DAY) => Expiry::Soon,
+        Some(_) | None => Expiry::NotExpiringSoon,
+    }
+}
+
+fn expiry_badge(ctx: &AdminContext, key: &ApiKeyV1) -> Html {
+    if key.is_invalidated() {
+        return StatusStyle::Error.badge(&ctx.say(msg::api_key_ended_by_restore));
+    }
+    let Some(end) = key.expires_at else {
+        return html! { span.soft { (ctx.say(msg::api_key_never_expires)) } };
+    };
+    let text = |prefix| html! { (ctx.say(prefix)) (ctx.local_time(end).render_short(ctx.language)) };
+    match expiry(ctx.now, key.expires_at) {
+        Expiry::NotExpiringSoon => html! { span.soft { (text(msg::api_key_until)) } },
+        Expiry::Soon => StatusStyle::Warn.badge(&text(msg::api_key_expires)),
+        Expiry::Expired => StatusStyle::Error.badge(&text(msg::api_key_expired)),
     }
 }
 
@@ -225,5 +212,16 @@ mod tests {
     fn shows_new_key_exactly_once() {
         let page = new_key_page(Language::En, "deploy", "tsk.deploy.secret").into_string();
         assert_eq!(page.matches("tsk.deploy.secret").count(), 1);
+    }
+
+    #[test]
+    fn highlights_keys_that_expire_soon() {
+        let now = UnixMillis::from_seconds(1_795_293_000);
+        for (seconds, expected) in
+            [(0, Expiry::Expired), (13 * DAY, Expiry::Soon), (15 * DAY, Expiry::NotExpiringSoon)]
+        {
+            assert_eq!(expiry(now, Some(now.plus_seconds(seconds))), expected);
+        }
+        assert_eq!(expiry(now, None), Expiry::NotExpiringSoon);
     }
 }

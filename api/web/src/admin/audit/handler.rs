@@ -11,12 +11,11 @@ use tessera_core::time::UnixMillis;
 use tessera_node::audit::CheckedAuditRow;
 use tessera_texts::msg;
 
+use super::recent_events;
 use super::view::{AuditPage, Row};
-use super::{login_filter, recent_events};
 use crate::admin::context::AdminContext;
 use crate::components::audit_event::EventKind;
 use crate::components::pager::{Pager, page_number};
-use crate::components::timestamp::format_absolute;
 use crate::layout::Section;
 
 /// Entries per page, counted before repeats are collapsed.
@@ -40,46 +39,26 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let (audit_log, found, _permits) = find(&call, query).await?;
     let rows = audit_log.rows(found.row_numbers).await.map_err(search_failure)?;
     let newest = rows.first().map_or(0, |row| row.row.at.0.saturating_add(1));
-    let rows: Vec<Row> = rows.into_iter().map(|row| to_row(&call, row)).collect();
+    let rows: Vec<Row> = rows.into_iter().map(|row| to_row(&ctx, row)).collect();
     let extent = audit_log.extent().await.ok();
     let content = AuditPage {
-        oldest: extent
-            .as_ref()
-            .and_then(|extent| extent.oldest)
-            .map(|(_, at)| format_absolute(ctx.language, &ctx.zone, at)),
+        ctx: &ctx,
+        oldest: extent.as_ref().and_then(|extent| extent.oldest).map(|(_, at)| at),
         lost_rows: extent.map(|extent| extent.lost_rows()),
         search: &search,
-        login_filter: search
-            .logins
-            .as_ref()
-            .map(|filter| login_filter::render(ctx.language, filter, |at| ctx.timestamp(&call, at))),
         zone: call.page_request.zone.as_ref().map(|zone| zone.label(ctx.now)),
         rows: &rows,
         pager: Pager { page, size: ROWS_PER_PAGE, total: found.total },
         until: until.unwrap_or(newest),
     };
     let title = ctx.language.say(msg::common_audit_log);
-    Ok(ctx.page_with_flash(&call, title, &content.render(ctx.language)))
+    Ok(ctx.page_with_flash(&call, title, &content.render()))
 }
 
-fn to_row(call: &Call, CheckedAuditRow { number, row, integrity_verified: proven }: CheckedAuditRow) -> Row {
-    let event = recent_events::event(
-        call,
-        CheckedAuditRow { number, row: row.clone(), integrity_verified: proven },
-        None,
-    );
-    let (actor, target) = actor_and_target(&row, &event.kind);
-    Row {
-        number,
-        at: row.at.seconds(),
-        timestamp: event.timestamp,
-        kind: event.kind,
-        actor,
-        target,
-        client: event.client,
-        is_verified: proven,
-        stored: row,
-    }
+fn to_row(ctx: &AdminContext, CheckedAuditRow { number, row, integrity_verified }: CheckedAuditRow) -> Row {
+    let (kind, client) = (recent_events::classify(&row), recent_events::client_label(&row));
+    let ((actor, target), timestamp) = (actor_and_target(&row, &kind), ctx.local_time(row.at));
+    Row { number, timestamp, kind, actor, target, client, is_verified: integrity_verified, stored: row }
 }
 
 /// Returns the actor and the target of an entry.

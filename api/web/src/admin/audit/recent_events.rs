@@ -43,7 +43,7 @@ pub(crate) fn event(call: &Call, row: CheckedAuditRow, user: Option<&Accounts>) 
     }
 }
 
-fn client_label(row: &AuditRowV1) -> String {
+pub(super) fn client_label(row: &AuditRowV1) -> String {
     let source = row.source();
     source
         .application
@@ -51,7 +51,7 @@ fn client_label(row: &AuditRowV1) -> String {
         .map_or_else(|| row.client.to_string(), |name| format!("{name} ({})", row.client))
 }
 
-fn classify(row: &AuditRowV1) -> EventKind {
+pub(super) fn classify(row: &AuditRowV1) -> EventKind {
     match row.login_result() {
         Some(LoginResult::Accepted) => EventKind::LoggedIn(row.login_method()),
         Some(LoginResult::Challenged) => EventKind::Challenged,

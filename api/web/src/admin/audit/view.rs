@@ -5,14 +5,17 @@ use tessera_api_ops::audit::search_form::{EventFilter, Search, TimeFilter};
 use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::login_method::{LoginMethod, ONE_FACTOR};
 use tessera_core::audit::search::timestamp;
+use tessera_core::time::UnixMillis;
 use tessera_texts::{Language, msg, say};
 
+use super::login_filter;
+use crate::admin::context::AdminContext;
 use crate::components::audit_event::EventKind;
 use crate::components::audit_event::method_label;
 use crate::components::form::{dropdown, url_encode};
 use crate::components::pager::Pager;
 use crate::components::status::StatusStyle;
-use crate::components::timestamp::RelativeDay;
+use crate::components::timestamp::{RelativeDay, format_absolute};
 use crate::components::{Icon, Timestamp};
 
 /// Entries further apart than this are never collapsed.
@@ -26,8 +29,6 @@ pub(crate) fn user_events_url(login: &str, realm: &str) -> String {
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
     pub(crate) number: u64,
-    /// Unix time in seconds.
-    pub(crate) at: u64,
     pub(crate) timestamp: Timestamp,
     pub(crate) kind: EventKind,
     /// A user or administrator. Empty for the cluster itself and for unknown callers.
@@ -48,7 +49,7 @@ impl Row {
         let same_target =
             self.target == earlier.target || (self.is_token_action() && earlier.is_token_action());
         same_target
-            && self.at.saturating_sub(earlier.at) <= MAX_GAP_SECONDS
+            && self.stored.at.seconds().saturating_sub(earlier.stored.at.seconds()) <= MAX_GAP_SECONDS
             && (&self.actor, &self.client, self.is_verified)
                 == (&earlier.actor, &earlier.client, earlier.is_verified)
             && self.kind.label(english) == earlier.kind.label(english)
@@ -66,11 +67,9 @@ impl Row {
     }
 }
 
-#[derive(Clone, Debug)]
 pub(crate) struct AuditPage<'a> {
+    pub(crate) ctx: &'a AdminContext,
     pub(crate) search: &'a Search,
-    /// Describes the filter that a link from the dashboard has set.
-    pub(crate) login_filter: Option<Html>,
     /// The browser's time zone, so that the export covers the same days as the page.
     pub(crate) zone: Option<String>,
     pub(crate) rows: &'a [Row],
@@ -78,7 +77,7 @@ pub(crate) struct AuditPage<'a> {
     /// Upper time bound, fixed on the first page so that new entries do not shift later pages.
     pub(crate) until: u64,
     /// The time of the oldest entry in the whole log.
-    pub(crate) oldest: Option<String>,
+    pub(crate) oldest: Option<UnixMillis>,
     /// `None` if the extent of the log could not be read.
     pub(crate) lost_rows: Option<u64>,
 }
@@ -88,33 +87,33 @@ impl AuditPage<'_> {
         format!("/manage/audit?{}", self.search.query(show))
     }
 
-    pub(crate) fn render(&self, language: Language) -> Html {
+    pub(crate) fn render(&self) -> Html {
         html! {
             div.work {
-                div.head { h1 { (language.say(msg::common_audit_log)) } }
-                (self.form(language))
+                div.head { h1 { (self.ctx.say(msg::common_audit_log)) } }
+                (self.form())
                 div #found {
                     input type="hidden" form="seek" name="show" value=(self.search.events.name());
-                    @if let Some(filter) = &self.login_filter { (filter) }
+                    @if let Some(filter) = &self.search.logins { (login_filter::render(self.ctx, filter)) }
                     div.tools {
-                        (self.chips(language))
-                        (self.buttons(language))
+                        (self.chips())
+                        (self.buttons())
                     }
-                    @if self.rows.is_empty() { (self.empty_state(language)) } @else { (column_heads(language)) }
-                    @for day in self.rows.chunk_by(|row, next| row.timestamp.day == next.timestamp.day) { (day_section(language, day)) }
+                    @if self.rows.is_empty() { (self.empty_state()) } @else { (column_heads(self.ctx.language)) }
+                    @for day in self.rows.chunk_by(|row, next| row.timestamp.day == next.timestamp.day) { (day_section(self.ctx.language, day)) }
                     footer.under.soft.small {
-                        (self.pager.links(language, &format!("{}until={}&page=", self.url(self.search.events), self.until)))
+                        (self.pager.links(self.ctx.language, &format!("{}until={}&page=", self.url(self.search.events), self.until)))
                     }
                 }
                 @if self.lost_rows.is_none() {
-                    p.problem { (language.say(msg::audit_failed_check_whether_log)) }
+                    p.problem { (self.ctx.say(msg::audit_failed_check_whether_log)) }
                 }
-                @if let Some(oldest) = &self.oldest {
+                @if let Some(oldest) = self.oldest.map(|at| format_absolute(self.ctx.language, &self.ctx.zone, at)) {
                     p.soft.small {
-                        (say!(language, audit_log_reaches_back_oldest, oldest))
+                        (say!(self.ctx.language, audit_log_reaches_back_oldest, oldest))
                         @if let Some(lost_rows @ 1..) = self.lost_rows {
                             " " a href="/manage/audit?q=audit/gap" {
-                                (say!(language, audit_lost_entries_count, count = lost_rows))
+                                (say!(self.ctx.language, audit_lost_entries_count, count = lost_rows))
                             }
                         }
                     }
@@ -123,17 +122,17 @@ impl AuditPage<'_> {
         }
     }
 
-    fn form(&self, language: Language) -> Html {
+    fn form(&self) -> Html {
         let Search { text, time, from, to, include_reads, application, method, owner, owner_realm, .. } =
             self.search;
-        let time_options = TimeFilter::ALL.map(|time| (time.name(), time.label(language)));
+        let time_options = TimeFilter::ALL.map(|time| (time.name(), time.label(self.ctx.language)));
         let groups = [
-            ("", language.say(msg::audit_any_method)),
-            (ONE_FACTOR, language.say(msg::audit_one_factor_only)),
+            ("", self.ctx.say(msg::audit_any_method)),
+            (ONE_FACTOR, self.ctx.say(msg::audit_one_factor_only)),
         ];
         let methods: Vec<_> = groups
             .into_iter()
-            .chain(LoginMethod::all().map(|method| (method.name(), method_label(language, method))))
+            .chain(LoginMethod::all().map(|method| (method.name(), method_label(self.ctx.language, method))))
             .collect();
         let day = |name: &str, label: &str, value: &str| {
             html! { label { (label) input.input type="date" name=(name) value=(value); } }
@@ -142,62 +141,62 @@ impl AuditPage<'_> {
             form.filters.seek #seek role="search" action="/manage/audit" data-live="found" {
                 div.search {
                     (Icon::Search)
-                    input.input type="search" name="q" value=(text) aria-label=(language.say(msg::common_search))
-                        placeholder=(language.say(msg::audit_username_serial_ip_address))
+                    input.input type="search" name="q" value=(text) aria-label=(self.ctx.say(msg::common_search))
+                        placeholder=(self.ctx.say(msg::audit_username_serial_ip_address))
                         autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[text.is_empty()];
                     kbd aria-hidden="true" { "/" }
                 }
                 label.span {
-                    span.hidden { (language.say(msg::common_time)) }
+                    span.hidden { (self.ctx.say(msg::common_time)) }
                     (dropdown("time", &time_options, time.name()))
                 }
                 label.span {
-                    span.hidden { (language.say(msg::common_method)) }
+                    span.hidden { (self.ctx.say(msg::common_method)) }
                     (dropdown("method", &methods, method))
                 }
                 label.span {
-                    span.hidden { (language.say(msg::audit_only_user)) }
-                    input.input type="search" name="owner" value=(owner) placeholder=(language.say(msg::audit_only_user_name_realm))
+                    span.hidden { (self.ctx.say(msg::audit_only_user)) }
+                    input.input type="search" name="owner" value=(owner) placeholder=(self.ctx.say(msg::audit_only_user_name_realm))
                         autocomplete="off" autocapitalize="none" spellcheck="false";
                 }
                 div.days {
-                    (day("from", language.say(msg::common_from), from))
-                    (day("to", language.say(msg::audit_to), to))
+                    (day("from", self.ctx.say(msg::common_from), from))
+                    (day("to", self.ctx.say(msg::audit_to), to))
                 }
                 label.tick {
                     input type="checkbox" name="looked" value="true" checked[*include_reads];
-                    span { (language.say(msg::audit_include_read_only_events)) }
+                    span { (self.ctx.say(msg::audit_include_read_only_events)) }
                 }
                 @if !owner_realm.is_empty() {
                     label.tick {
                         input type="checkbox" name="owner_realm" value=(owner_realm) checked;
-                        span { (language.say(msg::audit_only_in_realm)) (owner_realm) }
+                        span { (self.ctx.say(msg::audit_only_in_realm)) (owner_realm) }
                     }
                 }
                 @if !application.is_empty() {
                     label.tick {
                         input type="checkbox" name="application" value=(application) checked;
-                        span { (language.say(msg::audit_only_logins_at)) (application) }
+                        span { (self.ctx.say(msg::audit_only_logins_at)) (application) }
                     }
                 }
-                noscript { button.button { (language.say(msg::common_search)) } }
+                noscript { button.button { (self.ctx.say(msg::common_search)) } }
             }
         }
     }
 
-    fn chips(&self, language: Language) -> Html {
+    fn chips(&self) -> Html {
         html! {
-            nav.chips aria-label=(language.say(msg::common_filter)) {
+            nav.chips aria-label=(self.ctx.say(msg::common_filter)) {
                 @for show in EventFilter::ALL {
                     a.chip href=(self.url(show)) aria-current=[(show == self.search.events).then_some("true")] data-part="found" {
-                        (show.label(language))
+                        (show.label(self.ctx.language))
                     }
                 }
             }
         }
     }
 
-    fn buttons(&self, language: Language) -> Html {
+    fn buttons(&self) -> Html {
         // `/audit/search` includes read-only events by default.
         let reads_param = if self.search.include_reads { "" } else { "looked=false&" };
         let zone = self.zone.as_deref().map(|zone| format!("&zone={}", url_encode(zone))).unwrap_or_default();
@@ -207,25 +206,25 @@ impl AuditPage<'_> {
         );
         html! {
             div.buttons {
-                button.button.follow type="button" data-follow aria-pressed="false" { (language.say(msg::audit_follow)) }
+                button.button.follow type="button" data-follow aria-pressed="false" { (self.ctx.say(msg::audit_follow)) }
                 @if !self.rows.is_empty() {
-                    a.button href=(export) download="audit.csv" { (language.say(msg::common_export_csv)) }
+                    a.button href=(export) download="audit.csv" { (self.ctx.say(msg::common_export_csv)) }
                 }
             }
         }
     }
 
-    fn empty_state(&self, language: Language) -> Html {
+    fn empty_state(&self) -> Html {
         html! {
             div.empty {
-                h2 { (language.say(msg::audit_no_matching_events)) }
+                h2 { (self.ctx.say(msg::audit_no_matching_events)) }
                 p.soft {
                     @if !self.search.owner.is_empty() && self.search.owner_realm.is_empty() && !self.search.owner.contains('@') {
-                        (language.say(msg::audit_name_without_realm_means))
+                        (self.ctx.say(msg::audit_name_without_realm_means))
                     } @else if self.search.include_reads {
-                        (language.say(msg::audit_search_covers_usernames_serials))
+                        (self.ctx.say(msg::audit_search_covers_usernames_serials))
                     } @else {
-                        (language.say(msg::audit_read_only_events_hidden))
+                        (self.ctx.say(msg::audit_read_only_events_hidden))
                     }
                 }
             }
@@ -301,7 +300,10 @@ fn single_row(language: Language, row: &Row) -> Html {
 /// Renders repeated entries as one expandable line.
 fn collapsed_rows(language: Language, rows: &[Row]) -> Html {
     let (Some(newest), Some(oldest)) = (rows.first(), rows.last()) else { return html! {} };
-    let (count, span) = (rows.len(), format_duration(language, newest.at.saturating_sub(oldest.at)));
+    let (count, span) = (
+        rows.len(),
+        format_duration(language, newest.stored.at.seconds().saturating_sub(oldest.stored.at.seconds())),
+    );
     let repeat_note = say!(language, audit_count_times_in_span, count, span);
     html! {
         li {
@@ -378,14 +380,17 @@ mod tests {
         let exact = format!("2026-12-17T16:20:{:02}.000+00:00", at % 60);
         Row {
             number: at,
-            at,
             timestamp: Timestamp { exact, day: RelativeDay::Today, hour: 17, minute: 20 },
             kind,
             actor: "alice@office".to_owned(),
             target: serial.to_owned(),
             client: "10.0.0.1".to_owned(),
             is_verified: true,
-            stored: AuditRowV1 { serial: serial.into(), ..AuditRowV1::default() },
+            stored: AuditRowV1 {
+                at: UnixMillis::from_seconds(at),
+                serial: serial.into(),
+                ..AuditRowV1::default()
+            },
         }
     }
 
@@ -394,7 +399,7 @@ mod tests {
         let pager = Pager { page: 1, size: 50, total: 3 };
         AuditPage {
             search: &search,
-            login_filter: None,
+            ctx: &AdminContext::with_rights(language, &[]),
             zone: None,
             rows,
             pager,
@@ -402,7 +407,7 @@ mod tests {
             oldest: None,
             lost_rows: Some(0),
         }
-        .render(language)
+        .render()
         .into_string()
     }
 

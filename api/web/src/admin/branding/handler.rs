@@ -8,9 +8,10 @@ use tessera_core::settings::branding::accent::Colour;
 use tessera_core::settings::branding::logo::{Logo, LogoError};
 use tessera_core::settings::branding::mail::{MailKind, MailTemplate};
 use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY, NAME_KEY};
+use tessera_texts::msg;
 
 use super::setting_field::{SettingField, save, stored_value};
-use super::view::{BrandingPage, invalid_colour};
+use super::view::BrandingPage;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
@@ -27,7 +28,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
         ctx.require_permission("system/write")?;
         let [_, accent, _] = &mut fields;
         if !accent.value.is_empty() && Colour::parse(&accent.value).is_none() {
-            accent.problem = Some(invalid_colour(ctx.language).to_owned());
+            accent.problem = Some(ctx.say(msg::branding_enter_colour_such_as).to_owned());
         }
         match logo_change(&mut call) {
             Ok(logo) => {
@@ -42,15 +43,9 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     }
     let configuration = call.shared.node.configuration();
     let preview = |kind| (kind, MailTemplate::load(kind, |key| configuration.settings.text(key)).preview());
-    let page = BrandingPage {
-        fields: &fields,
-        has_logo: Brand::load(&configuration).has_logo(),
-        logo_error,
-        mails: &MailKind::ALL.map(preview),
-        may_write: ctx.has_right("system/write"),
-        csrf: &ctx.csrf,
-    };
-    Ok(ctx.page_with_flash(&call, title, &page.render(ctx.language)))
+    let (has_logo, mails) = (Brand::load(&configuration).has_logo(), &MailKind::ALL.map(preview));
+    let page = BrandingPage { ctx: &ctx, fields: &fields, has_logo, logo_error, mails };
+    Ok(ctx.page_with_flash(&call, title, &page.render()))
 }
 
 fn logo_change(call: &mut Call) -> Result<Option<SettingChange>, LogoError> {

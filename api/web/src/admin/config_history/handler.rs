@@ -8,7 +8,7 @@ use tessera_api_ops::impact;
 use tessera_core::decide::config::{ChangeOptions, DiffConfig, ListConfigHistory, RollbackConfig};
 use tessera_texts::msg;
 
-use super::view::{HistoryView, diff_title, rollback_title};
+use super::view::{self, diff_title, rollback_title};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::handler::extract_refusal;
@@ -18,16 +18,6 @@ use crate::layout::Section;
 
 const PAGE_SIZE: usize = 30;
 
-fn view(ctx: &AdminContext) -> HistoryView<'_> {
-    HistoryView {
-        language: ctx.language,
-        zone: &ctx.zone,
-        now: ctx.now,
-        csrf: &ctx.csrf,
-        may_write: ctx.has_right("system/write"),
-    }
-}
-
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;
     let request = ListConfigHistory {
@@ -36,7 +26,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         limit: PAGE_SIZE,
     };
     let page = call.run_as_action("system/config/history", request).await?;
-    let content = view(&ctx).list(&page, call.params.text("item").unwrap_or_default());
+    let content = view::list(&ctx, &page, call.params.text("item").unwrap_or_default());
     Ok(ctx.page_with_flash(&call, Tab::History.name(ctx.language), &content))
 }
 
@@ -44,7 +34,7 @@ pub(crate) async fn diff(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;
     let request = DiffConfig { from: call.params.number("from")?, to: call.params.number("to")? };
     let diff = call.run_as_action("system/config/diff", request).await?;
-    Ok(ctx.page(&diff_title(ctx.language, &diff), &view(&ctx).diff(&diff), None))
+    Ok(ctx.page(&diff_title(ctx.language, &diff), &view::diff(&ctx, &diff), None))
 }
 
 /// Shows a preview, whose form then confirms the rollback with the version that the preview was based on.
@@ -62,5 +52,5 @@ pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
         }
         Err(failure) => Err(problem_text(call.page_request.language, &extract_refusal(failure)?)),
     };
-    Ok(ctx.page(&rollback_title(ctx.language, target), &view(&ctx).rollback(target, &preview), None))
+    Ok(ctx.page(&rollback_title(ctx.language, target), &view::rollback(&ctx, target, &preview), None))
 }

@@ -20,9 +20,8 @@ use tessera_core::decision::Refusal;
 use tessera_core::settings::branding::HIDE_CHECKLIST_KEY;
 use tessera_texts::text;
 
-use super::applications::Applications;
 use super::checklist::Checklist;
-use super::health::{ProviderHealth, Services};
+use super::health::Services;
 use super::logins::Logins;
 use super::period::Period;
 use super::resolver_probes::ResolverProbes;
@@ -63,15 +62,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         token_types: token_types.transpose()?,
         services,
         findings,
-        applications: statuses.map(|statuses| Applications {
-            applications,
-            statuses,
-            may_view_audit: ctx.has_right("audit/view"),
-        }),
-        may_import: ctx.has_right("admin/import"),
-        may_enroll: ctx.may_enroll(),
+        applications: &applications,
+        statuses,
+        ctx: &ctx,
     };
-    Ok(ctx.page_with_flash(&call, Section::Dashboard.name(ctx.language), &page.render(ctx.language)))
+    Ok(ctx.page_with_flash(&call, Section::Dashboard.name(ctx.language), &page.render()))
 }
 
 /// `POST /manage/checklist`: handles the checklist's buttons.
@@ -112,11 +107,7 @@ async fn services(call: &Call, ctx: &AdminContext, timeout: Duration) -> Service
     let (configuration, deliveries) = (node.configuration(), node.connector_status().last_deliveries);
     let providers = configuration.providers.iter().map(|(key @ (channel, name), definition)| {
         let last = deliveries.get(key).filter(|last| last.definition == *definition);
-        ProviderHealth {
-            channel: *channel,
-            name: name.to_string(),
-            last_delivery_succeeded: last.map(|last| last.succeeded),
-        }
+        (*channel, name.to_string(), last.map(|last| last.succeeded))
     });
     Services { cluster: ctx.health, resolvers, providers: providers.collect() }
 }
@@ -148,7 +139,6 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
             || Section::Applications.url().to_owned(),
             |one| format!("{}?ask=try", applications::url(one.name.as_str())),
         ),
-        administrator: &ctx.administrator,
-        csrf: &ctx.csrf,
+        ctx,
     })
 }

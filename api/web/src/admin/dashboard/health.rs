@@ -17,20 +17,14 @@ use crate::layout::{Health, Section};
 
 const FINDINGS_MAX: usize = 4;
 
-pub(super) struct ProviderHealth {
-    pub(super) channel: Channel,
-    pub(super) name: String,
-    /// Whether the last delivery succeeded. `None` if this node has not used the provider since the node started or the
-    /// provider changed.
-    pub(super) last_delivery_succeeded: Option<bool>,
-}
-
 /// The services that the administrator may see.
 pub(super) struct Services {
     pub(super) cluster: Option<Health>,
     /// Each resolver's name and whether it is reachable, or `None` while it is being probed.
     pub(super) resolvers: Vec<(String, Option<bool>)>,
-    pub(super) providers: Vec<ProviderHealth>,
+    /// Each provider and whether its last delivery succeeded. `None` if this node has not used the provider since the
+    /// node started or the provider changed.
+    pub(super) providers: Vec<(Channel, String, Option<bool>)>,
 }
 
 impl Services {
@@ -59,9 +53,8 @@ impl Services {
                 @for (name, is_reachable) in &self.resolvers {
                     (item(Icon::Database, name, &resolver_url(name), resolver_state(*is_reachable)))
                 }
-                @for provider in &self.providers {
-                    @let url = providers::view::url(provider.channel, &provider.name);
-                    (item(Icon::Message, &provider.name, &url, provider_state(provider.last_delivery_succeeded)))
+                @for (channel, name, succeeded) in &self.providers {
+                    (item(Icon::Message, name, &providers::view::url(*channel, name), provider_state(*succeeded)))
                 }
             }
             @if has_external { p.soft.small { (language.say(msg::dashboard_as_seen_from_node)) } }

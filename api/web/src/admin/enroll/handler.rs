@@ -4,7 +4,7 @@ use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
-use tessera_api_http::reply::{Reply, svg_uri};
+use tessera_api_http::reply::Reply;
 use tessera_api_ops::enroll_params;
 use tessera_core::algo::otpauth::OtpParameters;
 use tessera_core::decide::directory::user::UserParams;
@@ -24,14 +24,16 @@ use tessera_core::token::init::{EnrollmentDetail, Init};
 use tessera_core::token::serial::NextSerial;
 use tessera_texts::{msg, text};
 
-use super::devices::{Pairing, Passkey, recovery_codes_page};
-use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, one_time_secrets_page};
+use super::devices::{pairing_page, passkey_page, recovery_codes_page};
+use super::view::{
+    EnrollForm, EnrollMethod, first_code_form, first_code_page, one_time_secrets_page, scan_page,
+};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row::{full_name, user_url};
 use crate::components::form::{form_problem, problem_text};
-use crate::components::token::{format_secret, token_url};
+use crate::components::token::token_url;
 use crate::layout::Section;
 
 /// Maximum number of unassigned tokens to suggest. Any other serial can be typed in.
@@ -80,23 +82,20 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     };
     let unassigned =
         if method == EnrollMethod::Hardware { unassigned_serials(call).await? } else { Vec::new() };
-    let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
     let content = EnrollForm {
         method,
         name: &contact.name,
         login: if problem.is_some() && contact.name.is_empty() { "" } else { &login },
         realm: &realm,
-        realms: &realms,
         serial: &serial,
         target: if method == EnrollMethod::Email { &contact.email } else { &contact.mobile },
         unassigned_serials: &unassigned,
         offers_pin: ctx.uses_token_pins || method == EnrollMethod::PinOnly,
         problem,
-        needs_public_url: call.params.text("action") == Some("invite")
-            && call.shared.node.configuration().settings.selfservice_base_url().is_none(),
-        csrf: &ctx.csrf,
+        needs_public_url: call.params.text("action") == Some("invite") && !ctx.has_public_url,
+        ctx: &ctx,
     };
-    Ok(ctx.page_with_flash(call, ctx.language.say(msg::common_new_token), &content.render(ctx.language)))
+    Ok(ctx.page_with_flash(call, ctx.language.say(msg::common_new_token), &content.render()))
 }
 
 /// Returns an unused serial. The form posts it back, so submitting twice creates only one token.
@@ -117,13 +116,8 @@ async fn unassigned_serials(call: &Call) -> Result<Vec<String>, Failure> {
         sort_by: Some("TokenSerialnumber".to_owned()),
         ..ShowTokens::default()
     };
-    Ok(call
-        .run_as_action("admin/show", show)
-        .await?
-        .rows
-        .into_iter()
-        .map(|token| token.serial.to_string())
-        .collect())
+    let found = call.run_as_action("admin/show", show).await?;
+    Ok(found.rows.iter().map(|token| token.serial.to_string()).collect())
 }
 
 #[derive(Default)]
@@ -174,35 +168,23 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
     let parameters = enrolled.otpauth_url.as_ref().and_then(|url| OtpParameters::from_uri(url.expose()));
     let digits = parameters.map_or(DEFAULT_DIGITS, |parameters| parameters.digits);
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    let (serial, language) = (enrolled.serial.as_str(), ctx.language);
+    let serial = enrolled.serial.as_str();
     let back = return_url(&login, &realm, serial);
-    if method.generates_codes() && has_seed {
-        let confirm = FirstCodeForm { serial, digits, return_url: &back, problem: None, csrf: &ctx.csrf };
-        return Ok(ctx.page(language.say(msg::common_new_token), &confirm.page(language), None));
-    }
-    if let (true, Some(url)) = (method.generates_codes(), &enrolled.otpauth_url) {
-        let contact = Contact::find(call, &ctx, &login, &realm).await?;
-        let scan = ScanPage {
-            serial,
-            name: &contact.name,
-            image: &svg_uri(url.expose()),
-            url: url.expose(),
-            key: &format_secret(url.expose()),
-            digits,
-            return_url: &back,
-            csrf: &ctx.csrf,
-        };
-        return Ok(ctx.page(language.say(msg::common_new_token), &scan.render(language), None));
-    }
-    if let Some(page) = device_page(&enrolled, (&login, &realm), &back, &ctx) {
-        return Ok(ctx.page(language.say(msg::common_new_token), &page, None));
-    }
-    let texts = one_time_details(&enrolled);
-    if !texts.is_empty() {
-        let page = one_time_secrets_page(language, serial, &texts, &back);
-        return Ok(ctx.page(language.say(msg::common_new_token), &page, None));
-    }
-    Ok(Flash::new("create", serial).redirect_to(call, &back))
+    let prompt = first_code_form(&ctx, serial, digits, &back, None);
+    let page = if method.generates_codes() && has_seed {
+        first_code_page(&prompt)
+    } else if let (true, Some(url)) = (method.generates_codes(), &enrolled.otpauth_url) {
+        scan_page(&ctx, &Contact::find(call, &ctx, &login, &realm).await?.name, url.expose(), &prompt)
+    } else if let Some(page) = device_page(&enrolled, (&login, &realm), &back, &ctx) {
+        page
+    } else if let texts = one_time_details(&enrolled)
+        && !texts.is_empty()
+    {
+        one_time_secrets_page(ctx.language, serial, &texts, &back)
+    } else {
+        return Ok(Flash::new("create", serial).redirect_to(call, &back));
+    };
+    Ok(ctx.page(ctx.say(msg::common_new_token), &page, None))
 }
 
 /// Creates a link that lets the user enroll the token remotely.
@@ -211,9 +193,8 @@ async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     let request = Invite { token: enroll_params::read(call)?, send_email: true };
     let invitation = call.run_as_action("admin/invite", request).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    let (until, back) = (ctx.timestamp(call, invitation.expires_at), user_url(&realm, &login));
-    let page =
-        link_page(ctx.language, invitation.link.expose(), invitation.sent_to.as_deref(), &until, &back);
+    let (until, back) = (invitation.expires_at, user_url(&realm, &login));
+    let page = link_page(&ctx, invitation.link.expose(), invitation.sent_to.as_deref(), until, &back);
     Ok(ctx.page(ctx.language.say(msg::common_new_token), &page, None))
 }
 
@@ -226,11 +207,9 @@ fn device_page(
 ) -> Option<Html> {
     let (serial, language) = (enrolled.serial.as_str(), ctx.language);
     enrolled.detail.iter().find_map(|(name, detail)| match (*name, detail) {
-        ("lse_qr_url", EnrollmentDetail::Pairing(_, _, url)) => {
-            Some(Pairing { serial, image: &svg_uri(url), url, return_url: back }.render(language))
-        }
+        ("lse_qr_url", EnrollmentDetail::Pairing(_, _, url)) => Some(pairing_page(ctx, serial, url, back)),
         ("registerrequest", EnrollmentDetail::Json(options)) => {
-            Some(passkey_registration_page(serial, options, owner, None, ctx))
+            Some(passkey_page(ctx, serial, options, owner, None))
         }
         ("codes", EnrollmentDetail::Json(list)) => {
             let list: Vec<String> = serde_json::from_str(list).ok()?;
@@ -238,18 +217,6 @@ fn device_page(
         }
         _ => None,
     })
-}
-
-fn passkey_registration_page(
-    serial: &str,
-    creation_options: &str,
-    owner: (&str, &str),
-    problem: Option<&str>,
-    ctx: &AdminContext,
-) -> Html {
-    let options: serde_json::Value = serde_json::from_str(creation_options).unwrap_or_default();
-    let domain = options.pointer("/rp/id").and_then(serde_json::Value::as_str).unwrap_or_default();
-    Passkey { serial, creation_options, domain, owner, problem, csrf: &ctx.csrf }.render(ctx.language)
 }
 
 /// Registers the passkey that the browser created. If it is rejected, offers another attempt.
@@ -273,13 +240,8 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
         EnrollmentDetail::Text(_) | EnrollmentDetail::Code(_) | EnrollmentDetail::Pairing(..) => None,
     });
     let serial = enrolled.serial.as_str();
-    let page = passkey_registration_page(
-        serial,
-        creation_options.unwrap_or_default(),
-        (&login, &realm),
-        Some(&problem),
-        &ctx,
-    );
+    let page =
+        passkey_page(&ctx, serial, creation_options.unwrap_or_default(), (&login, &realm), Some(&problem));
     Ok(ctx.page(ctx.language.say(msg::common_new_token), &page, None))
 }
 
@@ -325,10 +287,7 @@ async fn verify_first_code(call: &mut Call) -> Result<Reply, Failure> {
         return Ok(Flash::new("create", &serial).redirect_to(call, &back));
     }
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    let language = ctx.language;
-    let problem = language.say(msg::common_incorrect_code_wait_for);
-    let page =
-        FirstCodeForm { serial: &serial, digits, return_url: &back, problem: Some(problem), csrf: &ctx.csrf }
-            .page(language);
-    Ok(ctx.page(language.say(msg::common_new_token), &page, None))
+    let form =
+        first_code_form(&ctx, &serial, digits, &back, Some(ctx.say(msg::common_incorrect_code_wait_for)));
+    Ok(ctx.page(ctx.say(msg::common_new_token), &first_code_page(&form), None))
 }

@@ -1,10 +1,13 @@
 //! Renders the enrollment form, the QR code and the prompt for the first code.
 
 use maud::{Html, html};
+use tessera_api_http::reply::svg_uri;
 use tessera_texts::{Label, Language, msg, say};
 
-use crate::components::form::{dropdown, text, url_encode};
-use crate::components::{Form, Icon, authenticator, field, hidden_input};
+use crate::admin::context::AdminContext;
+use crate::components::form::{alert, dropdown, text, url_encode};
+use crate::components::token::format_secret;
+use crate::components::{Icon, authenticator, field, hidden_input};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum EnrollMethod {
@@ -103,13 +106,12 @@ impl EnrollMethod {
     }
 }
 
-#[derive(Clone, Debug)]
 pub(crate) struct EnrollForm<'a> {
+    pub(crate) ctx: &'a AdminContext,
     pub(crate) method: EnrollMethod,
     pub(crate) name: &'a str,
     pub(crate) login: &'a str,
     pub(crate) realm: &'a str,
-    pub(crate) realms: &'a [String],
     /// The serial is chosen in advance, so that submitting the form twice creates only one token.
     pub(crate) serial: &'a str,
     /// The owner's phone number or email address.
@@ -119,7 +121,6 @@ pub(crate) struct EnrollForm<'a> {
     pub(crate) problem: Option<&'a str>,
     /// Whether a link was requested although the public URL is not set.
     pub(crate) needs_public_url: bool,
-    pub(crate) csrf: &'a str,
 }
 
 impl EnrollForm<'_> {
@@ -127,157 +128,148 @@ impl EnrollForm<'_> {
         if self.login.is_empty() { String::new() } else { format!("{}@{}", self.login, self.realm) }
     }
 
-    pub(crate) fn render(&self, language: Language) -> Html {
+    pub(crate) fn render(&self) -> Html {
         let title = match self.name {
-            "" => language.say(msg::common_new_token).to_owned(),
-            name => say!(language, enroll_new_token_for_name, name),
+            "" => self.ctx.say(msg::common_new_token).to_owned(),
+            name => say!(self.ctx.language, enroll_new_token_for_name, name),
         };
         html! {
             div.work.person {
                 header.head { h1 { (title) } }
-                nav.chips.ways aria-label=(language.say(msg::common_token_type)) {
-                    @for method in EnrollMethod::COMMON { (self.method_link(language, method)) }
+                nav.chips.ways aria-label=(self.ctx.say(msg::common_token_type)) {
+                    @for method in EnrollMethod::COMMON { (self.method_link(method)) }
                     details open[EnrollMethod::OTHER_METHODS.contains(&self.method)] {
-                        summary.chip { (language.say(msg::common_more)) }
+                        summary.chip { (self.ctx.say(msg::common_more)) }
                         @for method in EnrollMethod::OTHER_METHODS {
-                            @if self.offers_pin || method != EnrollMethod::PinOnly { (self.method_link(language, method)) }
+                            @if self.offers_pin || method != EnrollMethod::PinOnly { (self.method_link(method)) }
                         }
                     }
                 }
-                (Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("card form-card enroll", &self.fields(language)))
+                (self.ctx.form("/manage/tokens/new").wrap("card form-card enroll", &self.fields()))
             }
         }
     }
 
-    fn method_link(&self, language: Language, method: EnrollMethod) -> Html {
+    fn method_link(&self, method: EnrollMethod) -> Html {
         let address = format!("/manage/tokens/new?type={}&user={}", method.code(), url_encode(&self.user()));
-        html! { a.chip href=(address) aria-current=[(method == self.method).then_some("true")] { (method.name(language)) } }
+        html! { a.chip href=(address) aria-current=[(method == self.method).then_some("true")] { (method.name(self.ctx.language)) } }
     }
 
-    fn fields(&self, language: Language) -> Html {
+    fn fields(&self) -> Html {
         let is_new_token = self.method != EnrollMethod::Hardware;
         let (action, verb) = if self.method.generates_codes() {
-            ("create", language.say(msg::enroll_show_qr_code))
+            ("create", self.ctx.say(msg::enroll_show_qr_code))
         } else if is_new_token {
-            ("create", language.say(msg::enroll_enroll))
+            ("create", self.ctx.say(msg::enroll_enroll))
         } else {
-            ("assign", language.say(msg::common_assign))
+            ("assign", self.ctx.say(msg::common_assign))
         };
         html! {
             @if self.needs_public_url {
                 p.problem role="alert" {
-                    (language.say(msg::enroll_links_need_clusters_public))
-                    a href="/manage/self-service" { (language.say(msg::common_set_public_url)) }
+                    (self.ctx.say(msg::enroll_links_need_clusters_public))
+                    a href="/manage/self-service" { (self.ctx.say(msg::common_set_public_url)) }
                 }
-            } @else if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+            } @else { (alert(self.problem)) }
             (hidden_input("type", self.method.code()))
-            (self.owner(language))
-            (self.type_specific_fields(language))
+            (self.owner())
+            (self.type_specific_fields())
             @if is_new_token {
                 details open[self.method == EnrollMethod::PinOnly] {
                     @if self.offers_pin {
-                        summary { (language.say(msg::enroll_pin_and_description)) }
-                        (field("pin", language.say(msg::common_pin), language.say(msg::enroll_optional_entered_before_code), None,
+                        summary { (self.ctx.say(msg::enroll_pin_and_description)) }
+                        (field("pin", self.ctx.say(msg::common_pin), self.ctx.say(msg::enroll_optional_entered_before_code), None,
                             &html! { input.input type="password" name="pin" id="pin" autocomplete="new-password"; }))
                     } @else {
-                        summary { (language.say(msg::enroll_description_and_serial)) }
+                        summary { (self.ctx.say(msg::enroll_description_and_serial)) }
                     }
-                    (field("description", language.say(msg::common_description), language.say(msg::enroll_for_example_iphone), None, &text("description", "text", "")))
-                    (field("serial", language.say(msg::common_serial), "", None, &text("serial", "text", self.serial)))
+                    (field("description", self.ctx.say(msg::common_description), self.ctx.say(msg::enroll_for_example_iphone), None, &text("description", "text", "")))
+                    (field("serial", self.ctx.say(msg::common_serial), "", None, &text("serial", "text", self.serial)))
                 }
             }
             div.buttons {
                 button.button.main name="action" value=(action) { (verb) }
                 @if matches!(self.method, EnrollMethod::App | EnrollMethod::Hotp | EnrollMethod::Push | EnrollMethod::Qr | EnrollMethod::Passkey) {
-                    button.button name="action" value="invite" { (language.say(msg::enroll_send_link_instead)) }
+                    button.button name="action" value="invite" { (self.ctx.say(msg::enroll_send_link_instead)) }
                 }
             }
         }
     }
 
-    fn owner(&self, language: Language) -> Html {
+    fn owner(&self) -> Html {
         if !self.login.is_empty() {
             return html! { (hidden_input("user", self.login)) (hidden_input("realm", self.realm)) };
         }
         let realms: Vec<(&str, &str)> =
-            self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())).collect();
+            self.ctx.realms().map(|realm| (realm.as_str(), realm.as_str())).collect();
         html! {
             div.pair {
-                (field("user", language.say(msg::common_username), language.say(msg::enroll_leave_empty_create_unassigned), None,
+                (field("user", self.ctx.say(msg::common_username), self.ctx.say(msg::enroll_leave_empty_create_unassigned), None,
                     &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" spellcheck="false" autofocus; }))
-                (field("realm", language.say(msg::common_realm), "", None, &dropdown("realm", &realms, self.realm)))
+                (field("realm", self.ctx.say(msg::common_realm), "", None, &dropdown("realm", &realms, self.realm)))
             }
         }
     }
 
-    fn type_specific_fields(&self, language: Language) -> Html {
+    fn type_specific_fields(&self) -> Html {
+        let hint = |label| html! { p.soft { (self.ctx.say(label)) } };
         match self.method {
             EnrollMethod::App => html! {
-                p.soft { (language.say(msg::enroll_app_on_phone_shows)) }
-                (advanced_options(language, true))
+                p.soft { (self.ctx.say(msg::enroll_app_on_phone_shows)) }
+                (advanced_options(self.ctx.language, true))
             },
             EnrollMethod::Hotp => html! {
-                p.soft { (language.say(msg::enroll_for_apps_and_devices)) }
-                (advanced_options(language, false))
+                p.soft { (self.ctx.say(msg::enroll_for_apps_and_devices)) }
+                (advanced_options(self.ctx.language, false))
             },
-            EnrollMethod::Hardware => self.serial_field(language),
+            EnrollMethod::Hardware => self.serial_field(),
             EnrollMethod::Sms | EnrollMethod::Voice => html! {
-                (text_field("phone", language.say(msg::enroll_phone_number), "", self.target))
+                (text_field("phone", self.ctx.say(msg::enroll_phone_number), "", self.target))
                 (hidden_input("genkey", "1"))
             },
             EnrollMethod::Email => html! {
-                (text_field("email_address", language.say(msg::common_email_address), "", self.target))
+                (text_field("email_address", self.ctx.say(msg::common_email_address), "", self.target))
                 (hidden_input("genkey", "1"))
             },
             EnrollMethod::Yubikey => html! {
-                (secret_field("otpkey", language.say(msg::enroll_secret_key_hexadecimal), language.say(msg::enroll_from_file_written_by)))
-                (text_field("public_uid", language.say(msg::enroll_public_id), language.say(msg::enroll_fixed_prefix_every_code), ""))
+                (secret_field("otpkey", self.ctx.say(msg::enroll_secret_key_hexadecimal), self.ctx.say(msg::enroll_from_file_written_by)))
+                (text_field("public_uid", self.ctx.say(msg::enroll_public_id), self.ctx.say(msg::enroll_fixed_prefix_every_code), ""))
             },
             EnrollMethod::Yubico => {
-                text_field("yubico.tokenid", language.say(msg::enroll_public_id_first_12), "", "")
+                text_field("yubico.tokenid", self.ctx.say(msg::enroll_public_id_first_12), "", "")
             }
             EnrollMethod::Motp => html! {
-                (secret_field("otpkey", language.say(msg::enroll_app_secret), language.say(msg::enroll_16_or_32_hexadecimal)))
-                (secret_field("otppin", language.say(msg::common_app_pin), ""))
+                (secret_field("otpkey", self.ctx.say(msg::enroll_app_secret), self.ctx.say(msg::enroll_16_or_32_hexadecimal)))
+                (secret_field("otppin", self.ctx.say(msg::common_app_pin), ""))
             },
-            EnrollMethod::Password => secret_field("otpkey", language.say(msg::common_password), ""),
-            EnrollMethod::PinOnly => {
-                html! { p.soft { (language.say(msg::enroll_anyone_who_knows_pin)) } }
-            }
-            EnrollMethod::DayPassword => secret_field("otpkey", language.say(msg::enroll_secret), ""),
+            EnrollMethod::Password => secret_field("otpkey", self.ctx.say(msg::common_password), ""),
+            EnrollMethod::PinOnly => hint(msg::enroll_anyone_who_knows_pin),
+            EnrollMethod::DayPassword => secret_field("otpkey", self.ctx.say(msg::enroll_secret), ""),
             EnrollMethod::Ocra => html! {
-                (text_field("ocrasuite", language.say(msg::enroll_suite), "OCRA-1:HOTP-SHA256-8:QN08", ""))
+                (text_field("ocrasuite", self.ctx.say(msg::enroll_suite), "OCRA-1:HOTP-SHA256-8:QN08", ""))
                 (hidden_input("genkey", "1"))
                 (hidden_input("sharedsecret", "1"))
             },
             EnrollMethod::Forward => {
-                text_field("forward.serial", language.say(msg::enroll_target_token_serial), "", "")
+                text_field("forward.serial", self.ctx.say(msg::enroll_target_token_serial), "", "")
             }
-            EnrollMethod::Remote => remote_fields(language),
-            EnrollMethod::Radius => radius_fields(language),
-            EnrollMethod::Push => html! {
-                p.soft { (language.say(msg::enroll_user_approves_each_login)) }
-            },
-            EnrollMethod::Qr => html! {
-                p.soft { (language.say(msg::enroll_user_scans_qr_code)) }
-            },
-            EnrollMethod::Passkey => html! {
-                p.soft { (language.say(msg::enroll_register_key_on_computer)) }
-            },
-            EnrollMethod::RecoveryCodes => html! {
-                p.soft { (language.say(msg::enroll_ten_printable_single_use)) }
-            },
+            EnrollMethod::Remote => remote_fields(self.ctx.language),
+            EnrollMethod::Radius => radius_fields(self.ctx.language),
+            EnrollMethod::Push => hint(msg::enroll_user_approves_each_login),
+            EnrollMethod::Qr => hint(msg::enroll_user_scans_qr_code),
+            EnrollMethod::Passkey => hint(msg::enroll_register_key_on_computer),
+            EnrollMethod::RecoveryCodes => hint(msg::enroll_ten_printable_single_use),
         }
     }
 
-    fn serial_field(&self, language: Language) -> Html {
+    fn serial_field(&self) -> Html {
         let input = html! {
             input.input name="serial" id="serial" list="stock" autocomplete="off" autocapitalize="none" spellcheck="false" required
                 value=(self.unassigned_serials.first().filter(|_| self.unassigned_serials.len() == 1).filter(|_| self.serial.is_empty()).map_or(self.serial, String::as_str));
             datalist #stock { @for serial in self.unassigned_serials { option value=(serial) {} } }
         };
-        let help = language.say(msg::enroll_printed_on_back_can);
-        field("serial", language.say(msg::common_serial), help, None, &input)
+        let help = self.ctx.say(msg::enroll_printed_on_back_can);
+        field("serial", self.ctx.say(msg::common_serial), help, None, &input)
     }
 }
 
@@ -330,92 +322,63 @@ fn radius_fields(language: Language) -> Html {
     }
 }
 
-/// The page that shows a new seed. This is the only time that the seed is shown.
-#[derive(Clone, Copy)]
-// This type does not implement `Debug`, because it contains a seed.
-pub(crate) struct ScanPage<'a> {
-    pub(crate) serial: &'a str,
-    pub(crate) name: &'a str,
-    /// The QR code as a `data:` URL.
-    pub(crate) image: &'a str,
-    /// The QR code's content, offered as a link for use on the phone itself.
-    pub(crate) url: &'a str,
-    /// The key for manual entry, split into groups.
-    pub(crate) key: &'a str,
-    pub(crate) digits: u32,
-    pub(crate) return_url: &'a str,
-    pub(crate) csrf: &'a str,
-}
-
-impl ScanPage<'_> {
-    const fn first_code_form(&self) -> FirstCodeForm<'_> {
-        let Self { serial, digits, return_url: back, csrf, .. } = *self;
-        FirstCodeForm { serial, digits, return_url: back, problem: None, csrf }
-    }
-
-    pub(crate) fn render(&self, language: Language) -> Html {
-        html! {
-            div.work.person {
-                header.head {
-                    h1 {
-                        @if self.name.is_empty() { (language.say(msg::enroll_set_up_phone)) }
-                        @else { (say!(language, enroll_set_up_phone_for, name = self.name)) }
-                    }
+/// Renders the page that shows a new seed, which is in `url`. This is the only time that the seed is shown.
+pub(crate) fn scan_page(ctx: &AdminContext, name: &str, url: &str, first_code_form: &Html) -> Html {
+    html! {
+        div.work.person {
+            header.head {
+                h1 {
+                    @if name.is_empty() { (ctx.say(msg::enroll_set_up_phone)) }
+                    @else { (say!(ctx.language, enroll_set_up_phone_for, name)) }
                 }
-                ol.steps {
-                    li.card.step {
-                        div.text {
-                            h2 { (language.say(msg::enroll_add_account_app)) }
-                            p.soft { (authenticator::suitable_apps(language, self.url)) " " (language.say(msg::enroll_tap_add_or_in)) }
-                            details data-secret {
-                                summary { (language.say(msg::common_cant_scan_code)) }
-                                p { (language.say(msg::enroll_type_key_into_app)) span.code { (self.key) } }
-                                (authenticator::manual_settings(language, self.url))
-                                p { a href=(self.url) { (language.say(msg::enroll_open_app_on_device)) } }
-                            }
-                        }
-                        img.qr data-secret src=(self.image) alt=(language.say(msg::common_qr_code));
-                    }
-                    li.card.step { (self.first_code_form().render(language)) }
-                }
-                p.soft.small { (language.say(msg::enroll_token_activated_once_enter)) }
             }
+            ol.steps {
+                li.card.step {
+                    div.text {
+                        h2 { (ctx.say(msg::enroll_add_account_app)) }
+                        p.soft { (authenticator::suitable_apps(ctx.language, url)) " " (ctx.say(msg::enroll_tap_add_or_in)) }
+                        details data-secret {
+                            summary { (ctx.say(msg::common_cant_scan_code)) }
+                            p { (ctx.say(msg::enroll_type_key_into_app)) span.code { (format_secret(url)) } }
+                            (authenticator::manual_settings(ctx.language, url))
+                            p { a href=(url) { (ctx.say(msg::enroll_open_app_on_device)) } }
+                        }
+                    }
+                    img.qr data-secret src=(svg_uri(url)) alt=(ctx.say(msg::common_qr_code));
+                }
+                li.card.step { (first_code_form) }
+            }
+            p.soft.small { (ctx.say(msg::enroll_token_activated_once_enter)) }
         }
     }
 }
 
-/// The prompt for a token's first code. It stays on the page until a valid code is entered.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct FirstCodeForm<'a> {
-    pub(crate) serial: &'a str,
-    pub(crate) digits: u32,
-    pub(crate) return_url: &'a str,
-    pub(crate) problem: Option<&'a str>,
-    pub(crate) csrf: &'a str,
+/// Renders the prompt as a full page for browsers without JavaScript. The seed is not shown again.
+pub(crate) fn first_code_page(form: &Html) -> Html {
+    html! { div.work.person { div.card.step { (form) } } }
 }
 
-impl FirstCodeForm<'_> {
-    /// Renders the prompt as a full page for browsers without JavaScript. The seed is not shown again.
-    pub(crate) fn page(&self, language: Language) -> Html {
-        html! { div.work.person { div.card.step { (self.render(language)) } } }
-    }
-
-    fn render(&self, language: Language) -> Html {
-        let Self { serial, digits, return_url: back, problem, csrf } = self;
-        html! {
-            form.text #confirm method="post" action="/manage/tokens/new" data-part="confirm" {
-                (hidden_input("csrf_token", csrf))
-                (hidden_input("action", "confirm"))
-                (hidden_input("serial", serial))
-                (hidden_input("back", back))
-                (hidden_input("digits", &digits.to_string()))
-                h2 { label for="code" { (language.say(msg::enroll_enter_code_from_app)) } }
-                @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
-                @else { p.soft { (language.say(msg::common_code_checked_as_soon)) } }
-                div.try {
-                    input.input.digits #code name="otp" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits) required autofocus;
-                    button.button.main { (language.say(msg::common_finish)) }
-                }
+/// Renders the prompt for a token's first code. It stays on the page until a valid code is entered.
+pub(crate) fn first_code_form(
+    ctx: &AdminContext,
+    serial: &str,
+    digits: u32,
+    back: &str,
+    problem: Option<&str>,
+) -> Html {
+    html! {
+        form.text #confirm method="post" action="/manage/tokens/new" data-part="confirm" {
+            (hidden_input("csrf_token", &ctx.csrf))
+            (hidden_input("action", "confirm"))
+            (hidden_input("serial", serial))
+            (hidden_input("back", back))
+            (hidden_input("digits", &digits.to_string()))
+            h2 { label for="code" { (ctx.say(msg::enroll_enter_code_from_app)) } }
+            @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
+            @else { p.soft { (ctx.say(msg::common_code_checked_as_soon)) } }
+            div.try {
+                input.input.digits #code name="otp" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits) required autofocus;
+                button.button.main { (ctx.say(msg::common_finish)) }
             }
         }
     }

@@ -11,11 +11,12 @@ use tessera_core::user::RealmName;
 use tessera_texts::{Language, msg, say};
 
 use super::view::{method_name, parent_links};
+use crate::admin::context::AdminContext;
 use crate::admin::user_list::view::{
     filter_query, group_input, group_suggestions, list_url, resolver_warnings,
 };
 use crate::components::form::problem_text;
-use crate::components::{Form, Note, Tone, button, field, hidden_input};
+use crate::components::{Note, Tone, button, field, hidden_input};
 
 pub(super) const OFFERED_TYPES: [TokenType; 5] =
     [TokenType::Totp, TokenType::Fido2, TokenType::Push, TokenType::Qr, TokenType::Hmac];
@@ -59,12 +60,10 @@ pub(super) struct InvitationForm<'a> {
     pub(super) recipients: &'a UserStatusPage,
     pub(super) methods: &'a [Method],
     pub(super) options: InvitationOptionsV1,
-    pub(super) has_public_url: bool,
     pub(super) has_email_provider: bool,
     pub(super) has_linotp_callers: bool,
-    pub(super) may_configure: bool,
     pub(super) problem: Option<&'a str>,
-    pub(super) csrf: &'a str,
+    pub(super) ctx: &'a AdminContext,
 }
 
 impl InvitationForm<'_> {
@@ -72,12 +71,12 @@ impl InvitationForm<'_> {
         self.recipients.total.saturating_sub(self.recipients.without_email)
     }
 
-    pub(super) fn render(&self, language: Language) -> Html {
+    pub(super) fn render(&self) -> Html {
         html! {
             div.work.invitations {
-                div { (parent_links(language)) h1 { (language.say(msg::invitation_invite_users)) } }
+                div { (parent_links(self.ctx.language)) h1 { (self.ctx.say(msg::invitation_invite_users)) } }
                 @if self.realms.len() > 1 {
-                    nav.chips aria-label=(language.say(msg::common_realms)) {
+                    nav.chips aria-label=(self.ctx.say(msg::common_realms)) {
                         @for realm in self.realms {
                             @let filter = UserFilter { realm: realm.to_string(), ..self.filter.clone() };
                             a.chip href={ "/manage/invitations/new?" (filter_query(&filter)) }
@@ -86,61 +85,57 @@ impl InvitationForm<'_> {
                     }
                 }
                 @if let Some(text) = self.problem {
-                    div role="alert" { (Note { tone: Tone::Error, title: language.say(msg::invitation_no_invitations_sent), text, buttons: None }.inline()) }
+                    div role="alert" { (Note { tone: Tone::Error, title: self.ctx.say(msg::invitation_no_invitations_sent), text, buttons: None }.inline()) }
                 }
-                (resolver_warnings(language, self.recipients))
-                (self.missing_configuration(language))
-                (self.group_form(language))
-                (self.summary(language))
+                (resolver_warnings(self.ctx.language, self.recipients))
+                (self.missing_configuration())
+                (self.group_form())
+                (self.summary(self.ctx.language))
                 @if !self.methods.is_empty() && self.methods.iter().all(Method::is_unavailable) {
-                    (self.no_method(language))
-                } @else if self.has_public_url && self.has_email_provider && self.email_count() > 0 {
-                    (Form { action: "/manage/invitations/new", csrf: self.csrf }.wrap("question", &self.fields(language)))
+                    (self.no_method())
+                } @else if self.ctx.has_public_url && self.has_email_provider && self.email_count() > 0 {
+                    (self.ctx.form("/manage/invitations/new").wrap("question", &self.fields(self.ctx.language)))
                 }
             }
         }
     }
 
-    fn group_form(&self, language: Language) -> Html {
+    fn group_form(&self) -> Html {
         let UserFilter { realm, group, search } = self.filter;
         html! {
             @if !self.recipients.groups.is_empty() || !group.is_empty() {
                 form.filters action="/manage/invitations/new" {
                     (hidden_input("realm", realm)) (hidden_input("q", search))
-                    (group_input(language, group))
+                    (group_input(self.ctx.language, group))
                     (group_suggestions(self.recipients))
                 }
             }
         }
     }
 
-    fn no_method(&self, language: Language) -> Html {
+    fn no_method(&self) -> Html {
         let users = list_url(self.filter, Some(UserStatus::NotEnrolled));
         let note = Note {
             tone: Tone::Warn,
-            title: language.say(msg::invitation_no_method_can_set),
-            text: language.say(msg::invitation_remove_one_obstacles_below),
-            buttons: Some(button("", &users, None, language.say(msg::invitation_show_users))),
+            title: self.ctx.say(msg::invitation_no_method_can_set),
+            text: self.ctx.say(msg::invitation_remove_one_obstacles_below),
+            buttons: Some(button("", &users, None, self.ctx.say(msg::invitation_show_users))),
         };
         html! {
             (note.inline())
-            @for remark in self.methods.iter().filter_map(|method| method.remark(language)) { p.soft { (remark) } }
+            @for remark in self.methods.iter().filter_map(|method| method.remark(self.ctx.language)) { p.soft { (remark) } }
         }
     }
 
-    fn missing_configuration(&self, language: Language) -> Html {
+    fn missing_configuration(&self) -> Html {
+        let language = self.ctx.language;
         let note = |title, url, label| {
-            let text = if self.may_configure { "" } else { language.say(msg::invitation_ask_owner_set_up) };
-            Note {
-                tone: Tone::Warn,
-                title,
-                text,
-                buttons: self.may_configure.then(|| button("", url, None, label)),
-            }
-            .inline()
+            let text = if self.ctx.may_write() { "" } else { self.ctx.say(msg::invitation_ask_owner_set_up) };
+            let buttons = self.ctx.may_write().then(|| button("", url, None, label));
+            Note { tone: Tone::Warn, title, text, buttons }.inline()
         };
         html! {
-            @if !self.has_public_url {
+            @if !self.ctx.has_public_url {
                 (note(language.say(msg::invitation_enrollment_links_need_public),
                     "/manage/self-service", language.say(msg::common_set_public_url)))
             }
@@ -173,13 +168,8 @@ impl InvitationForm<'_> {
 
     fn fields(&self, language: Language) -> Html {
         let number = |name: &str, label: &str, help: &str, [value, min, max]: [u32; 3]| {
-            field(
-                name,
-                label,
-                help,
-                None,
-                &html! { input.input type="number" name=(name) id=(name) value=(value) min=(min) max=(max) required; },
-            )
+            let input = html! { input.input type="number" name=(name) id=(name) value=(value) min=(min) max=(max) required; };
+            field(name, label, help, None, &input)
         };
         let options = self.options;
         let types = html! {
@@ -213,7 +203,7 @@ impl InvitationForm<'_> {
                 button.button.main name="action" value="start" {
                     (say!(language, invitation_send_count_invitations, count = self.email_count()))
                 }
-                @if self.may_configure { (button("bare", "/manage/branding/mail/invitation", None, language.say(msg::invitation_preview_or_edit_email))) }
+                @if self.ctx.may_write() { (button("bare", "/manage/branding/mail/invitation", None, language.say(msg::invitation_preview_or_edit_email))) }
             }
         }
     }

@@ -75,7 +75,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Users).await?;
     let jobs = call.run_as_action("admin/invitations/list", ListInvitationJobs).await?;
     let may_start = ctx.realms().any(|realm| !permitted_types(&ctx, realm).is_empty());
-    let content = job_list(ctx.language, &jobs, may_start, &|at| ctx.timestamp(&call, at));
+    let content = job_list(&ctx, &jobs, may_start);
     Ok(ctx.page(title(ctx.language), &content, None))
 }
 
@@ -123,14 +123,12 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         recipients: &recipients,
         methods: &methods,
         options: invitations::read_options(&call.params).unwrap_or_default(),
-        has_public_url: configuration.settings.selfservice_base_url().is_some(),
         has_email_provider: !configuration.providers_of(Channel::Email).names.is_empty(),
         has_linotp_callers: configuration.has_linotp_callers(),
-        may_configure: ctx.has_right("system/write"),
         problem: problem.as_deref(),
-        csrf: &ctx.csrf,
+        ctx: &ctx,
     };
-    Ok(ctx.page(ctx.language.say(msg::invitation_invite_users), &form.render(ctx.language), None))
+    Ok(ctx.page(ctx.language.say(msg::invitation_invite_users), &form.render(), None))
 }
 
 /// `ANY /manage/invitations/{id}`.
@@ -150,14 +148,10 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Users).await?;
     let details = call.run_as_action("admin/invitations/show", ShowInvitationJob { id }).await?;
     let page = JobPage {
-        job: &details.job,
-        failures: &details.failures,
-        now: ctx.now,
-        localize: &|at| ctx.timestamp(&call, at),
-        has_open_links: details.has_open_links,
+        details: &details,
         may_change: may_invite(&ctx, &details.job.realm, details.job.options.token_type),
         confirms_revocation: call.params.text("ask") == Some("revoke"),
-        csrf: &ctx.csrf,
+        ctx: &ctx,
     };
-    Ok(ctx.page(title(ctx.language), &page.render(ctx.language), None))
+    Ok(ctx.page(title(ctx.language), &page.render(), None))
 }

@@ -3,23 +3,22 @@
 use std::sync::Arc;
 
 use maud::{Html, html};
+use tessera_core::decide::rollout::invitations::JobDetails;
 use tessera_core::decide::rollout::user_list::UserFilter;
 use tessera_core::decide::user_status::UserStatus;
 use tessera_core::record::{InvitationFailure, InvitationJobV1, JobPhase, TokenType};
-use tessera_core::time::UnixMillis;
 use tessera_texts::{Language, msg, say};
 
+use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::user_url;
 use crate::admin::user_list::view::list_url;
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::status::StatusStyle;
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Form, Note, Timestamp, Tone, button};
+use crate::components::{Note, Tone, button};
 use crate::layout::Section;
 
 const LISTED_FAILURES_MAX: usize = 100;
-
-type Localize<'a> = &'a dyn Fn(UnixMillis) -> Timestamp;
 
 pub(super) fn job_url(id: u32) -> String {
     format!("/manage/invitations/{id}")
@@ -72,25 +71,20 @@ fn sent_count(language: Language, job: &InvitationJobV1) -> String {
     say!(language, invitation_sent_total_sent, sent, total)
 }
 
-pub(super) fn job_list(
-    language: Language,
-    jobs: &[Arc<InvitationJobV1>],
-    may_start: bool,
-    localize: Localize<'_>,
-) -> Html {
+pub(super) fn job_list(ctx: &AdminContext, jobs: &[Arc<InvitationJobV1>], may_start: bool) -> Html {
     html! {
         div.work.invitations {
             div {
-                (breadcrumbs(&[("/manage/users", Section::Users.name(language))], ""))
+                (breadcrumbs(&[("/manage/users", Section::Users.name(ctx.language))], ""))
                 div.head {
-                    h1 { (title(language)) }
-                    @if may_start { (button("main", "/manage/invitations/new", None, language.say(msg::invitation_invite_users_dialog))) }
+                    h1 { (title(ctx.language)) }
+                    @if may_start { (button("main", "/manage/invitations/new", None, ctx.say(msg::invitation_invite_users_dialog))) }
                 }
             }
             @if jobs.is_empty() {
                 div.empty {
-                    h2 { (language.say(msg::invitation_no_invitations_yet)) }
-                    p.soft { (language.say(msg::invitation_email_enrollment_link_every)) }
+                    h2 { (ctx.say(msg::invitation_no_invitations_yet)) }
+                    p.soft { (ctx.say(msg::invitation_email_enrollment_link_every)) }
                 }
             } @else {
                 ul.card.lines {
@@ -98,9 +92,9 @@ pub(super) fn job_list(
                         li.toolbar {
                             div {
                                 a href=(job_url(job.id)) { (audience(job)) }
-                                p.soft { (localize(job.started_at).render_long(language)) " · " (sent_count(language, job)) }
+                                p.soft { (ctx.local_time(job.started_at).render_long(ctx.language)) " · " (sent_count(ctx.language, job)) }
                             }
-                            (badge(language, job))
+                            (badge(ctx.language, job))
                         }
                     }
                 }
@@ -110,120 +104,115 @@ pub(super) fn job_list(
 }
 
 pub(super) struct JobPage<'a> {
-    pub(super) job: &'a InvitationJobV1,
-    pub(super) failures: &'a [(Box<str>, InvitationFailure)],
-    pub(super) now: UnixMillis,
-    pub(super) localize: Localize<'a>,
-    pub(super) has_open_links: bool,
+    pub(super) ctx: &'a AdminContext,
+    pub(super) details: &'a JobDetails,
     pub(super) may_change: bool,
     pub(super) confirms_revocation: bool,
-    pub(super) csrf: &'a str,
 }
 
 impl JobPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Html {
-        let job = self.job;
+    pub(super) fn render(&self) -> Html {
+        let job = &self.details.job;
         let is_live =
             !matches!(job.phase, JobPhase::Waiting | JobPhase::Finished) && !self.confirms_revocation;
         html! {
             div #job .work.invitations data-again=[is_live.then(|| job_url(job.id))] {
-                div { (parent_links(language)) h1 { (say!(language, invitation_invitations_for_job, job = audience(job))) } }
-                (self.progress(language))
+                div { (parent_links(self.ctx.language)) h1 { (say!(self.ctx.language, invitation_invitations_for_job, job = audience(job))) } }
+                (self.progress())
                 @if let Some(text) = job.last_error.as_deref() {
-                    (Note { tone: Tone::Warn, title: language.say(msg::invitation_sending_paused_and_will), text, buttons: None }.inline())
+                    (Note { tone: Tone::Warn, title: self.ctx.say(msg::invitation_sending_paused_and_will), text, buttons: None }.inline())
                 }
-                (self.facts(language))
-                @if self.may_change && !matches!(job.phase, JobPhase::Revoking | JobPhase::Finished) { (self.actions(language)) }
-                @if !self.failures.is_empty() { (self.failure_list(language)) }
+                (self.facts())
+                @if self.may_change && !matches!(job.phase, JobPhase::Revoking | JobPhase::Finished) { (self.actions()) }
+                @if !self.details.failures.is_empty() { (self.failure_list()) }
             }
         }
     }
 
-    fn progress(&self, language: Language) -> Html {
-        let (job, progress) = (self.job, self.job.progress);
+    fn progress(&self) -> Html {
+        let (job, progress) = (&self.details.job, self.details.job.progress);
         let done = progress.sent + progress.skipped + progress.failed;
-        let minutes = language.number(u64::from(
+        let minutes = self.ctx.language.number(u64::from(
             progress.total.saturating_sub(done).div_ceil(job.options.emails_per_minute.max(1)),
         ));
         let filter =
             UserFilter { realm: job.realm.to_string(), group: job.group.to_string(), search: String::new() };
         html! {
             section.card.stack {
-                div.toolbar { h2 { (sent_count(language, job)) } (badge(language, job)) }
-                progress value=(done) max=(progress.total) aria-label=(language.say(msg::invitation_progress)) {}
+                div.toolbar { h2 { (sent_count(self.ctx.language, job)) } (badge(self.ctx.language, job)) }
+                progress value=(done) max=(progress.total) aria-label=(self.ctx.say(msg::invitation_progress)) {}
                 @if job.phase == JobPhase::Inviting {
-                    p.soft { (say!(language, invitation_at_least_minutes_min, minutes)) }
+                    p.soft { (say!(self.ctx.language, invitation_at_least_minutes_min, minutes)) }
                 } @else if job.phase != JobPhase::Finished {
                     p { a href=(list_url(&filter, Some(UserStatus::Invited))) {
-                        (language.say(msg::invitation_view_invited_users_who))
+                        (self.ctx.say(msg::invitation_view_invited_users_who))
                     } }
                 }
             }
         }
     }
 
-    fn facts(&self, language: Language) -> Html {
-        let job = self.job;
-        let time = |at| (self.localize)(at).render_long(language);
+    fn facts(&self) -> Html {
+        let job = &self.details.job;
+        let time = |at| self.ctx.local_time(at).render_long(self.ctx.language);
         let counts = [
-            (language.say(msg::invitation_emails_per_minute), job.options.emails_per_minute),
-            (language.say(msg::invitation_already_enrolled_or_invited), job.progress.skipped),
-            (language.say(msg::invitation_failed), job.progress.failed),
-            (language.say(msg::invitation_reminders_sent), job.progress.reminders_sent),
+            (self.ctx.say(msg::invitation_emails_per_minute), job.options.emails_per_minute),
+            (self.ctx.say(msg::invitation_already_enrolled_or_invited), job.progress.skipped),
+            (self.ctx.say(msg::invitation_failed), job.progress.failed),
+            (self.ctx.say(msg::invitation_reminders_sent), job.progress.reminders_sent),
         ];
         html! {
             dl.facts {
-                dt { (language.say(msg::invitation_started)) } dd { (time(job.started_at)) }
-                dt { (language.say(msg::common_method)) } dd { (method_name(language, job.options.token_type)) }
-                @for (label, count) in counts { @if count > 0 { dt { (label) } dd { (language.number(u64::from(count))) } } }
-                @if let Some(at) = job.next_reminder_at().filter(|_| self.has_open_links) { dt { (language.say(msg::invitation_next_reminder)) } dd { (time(at)) } }
-                @if job.phase == JobPhase::Waiting && !self.has_open_links {
-                    dt { (language.say(msg::invitation_open_links)) } dd { (language.say(msg::common_none)) }
+                dt { (self.ctx.say(msg::invitation_started)) } dd { (time(job.started_at)) }
+                dt { (self.ctx.say(msg::common_method)) } dd { (method_name(self.ctx.language, job.options.token_type)) }
+                @for (label, count) in counts { @if count > 0 { dt { (label) } dd { (self.ctx.language.number(u64::from(count))) } } }
+                @if let Some(at) = job.next_reminder_at().filter(|_| self.details.has_open_links) { dt { (self.ctx.say(msg::invitation_next_reminder)) } dd { (time(at)) } }
+                @if job.phase == JobPhase::Waiting && !self.details.has_open_links {
+                    dt { (self.ctx.say(msg::invitation_open_links)) } dd { (self.ctx.say(msg::common_none)) }
                 } @else if job.phase == JobPhase::Waiting {
-                    dt { (language.say(msg::invitation_last_link_expires)) } dd { (time(job.links_expire_at)) }
+                    dt { (self.ctx.say(msg::invitation_last_link_expires)) } dd { (time(job.links_expire_at)) }
                 }
             }
         }
     }
 
-    fn actions(&self, language: Language) -> Html {
-        let (job, url) = (self.job, job_url(self.job.id));
-        let action =
-            |class, name, label| Form { action: &url, csrf: self.csrf }.button(class, "action", name, label);
+    fn actions(&self) -> Html {
+        let (job, url) = (&self.details.job, job_url(self.details.job.id));
+        let action = |class, name, label| self.ctx.form(&url).button(class, "action", name, label);
         if self.confirms_revocation {
             let buttons = html! {
-                (action("main", "revoke", language.say(msg::invitation_revoke_links)))
-                (button("", &url, None, language.say(msg::invitation_keep_links)))
+                (action("main", "revoke", self.ctx.say(msg::invitation_revoke_links)))
+                (button("", &url, None, self.ctx.say(msg::invitation_keep_links)))
             };
-            let title = language.say(msg::invitation_revoke_all_unused_links);
-            let text = language.say(msg::invitation_users_who_not_enrolled);
+            let title = self.ctx.say(msg::invitation_revoke_all_unused_links);
+            let text = self.ctx.say(msg::invitation_users_who_not_enrolled);
             return Note { tone: Tone::Warn, title, text, buttons: Some(buttons) }.inline();
         }
         html! {
             div.buttons {
-                @if job.can_remind(self.now) { (action("", "remind", language.say(msg::invitation_send_reminder_now))) }
+                @if job.can_remind(self.ctx.now) { (action("", "remind", self.ctx.say(msg::invitation_send_reminder_now))) }
                 @if job.phase == JobPhase::Inviting {
-                    (action("", "cancel", language.say(msg::invitation_cancel_sending)))
+                    (action("", "cancel", self.ctx.say(msg::invitation_cancel_sending)))
                 } @else if job.phase == JobPhase::Reminding || job.reminders_left > 0 {
-                    (action("", "cancel", language.say(msg::invitation_cancel_reminders)))
+                    (action("", "cancel", self.ctx.say(msg::invitation_cancel_reminders)))
                 }
-                (button("stop", &format!("{url}?ask=revoke"), None, language.say(msg::invitation_revoke_unused_links)))
+                (button("stop", &format!("{url}?ask=revoke"), None, self.ctx.say(msg::invitation_revoke_unused_links)))
             }
         }
     }
 
-    fn failure_list(&self, language: Language) -> Html {
+    fn failure_list(&self) -> Html {
         html! {
             section.stack {
-                h2 { (language.say(msg::invitation_not_invited)) }
-                p.soft { (language.say(msg::invitation_fix_cause_then_invite)) }
+                h2 { (self.ctx.say(msg::invitation_not_invited)) }
+                p.soft { (self.ctx.say(msg::invitation_fix_cause_then_invite)) }
                 ul.card.lines {
-                    @for (login, failure) in self.failures.iter().take(LISTED_FAILURES_MAX) {
-                        li { a href=(user_url(self.job.realm.as_str(), login)) { (&**login) } ": " (describe(language, failure)) }
+                    @for (login, failure) in self.details.failures.iter().take(LISTED_FAILURES_MAX) {
+                        li { a href=(user_url(self.details.job.realm.as_str(), login)) { (&**login) } ": " (describe(self.ctx.language, failure)) }
                     }
                 }
-                @if self.failures.len() > LISTED_FAILURES_MAX {
-                    p.soft { (language.say(msg::invitation_for_full_list_run)) span.code { "tessera user invitations show " (self.job.id) } }
+                @if self.details.failures.len() > LISTED_FAILURES_MAX {
+                    p.soft { (self.ctx.say(msg::invitation_for_full_list_run)) span.code { "tessera user invitations show " (self.details.job.id) } }
                 }
             }
         }

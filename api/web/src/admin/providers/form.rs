@@ -14,11 +14,12 @@ use super::fields::{
     channel_label, class_label, class_name, classes, fields_of, has_timeout_setting, recipient,
 };
 use super::view::url;
+use crate::admin::context::AdminContext;
 use crate::admin::forms::{Control, Editor, Field, Group};
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{dialog_buttons, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Note, Tone, button, field};
+use crate::components::{Note, Tone, button, field};
 use crate::layout::Section;
 
 /// The displayed value of a setting. Never contains a password.
@@ -42,7 +43,7 @@ pub(crate) struct FormValues {
 pub(crate) struct TestResult {
     pub(crate) problem: Option<String>,
     /// The server's verbatim response.
-    pub(crate) server_response: String,
+    pub(crate) response: String,
     pub(crate) is_send_test: bool,
 }
 
@@ -62,8 +63,7 @@ pub(crate) struct Provider<'a> {
     pub(crate) editor: &'a Editor,
     pub(crate) test_result: Option<&'a TestResult>,
     pub(crate) confirm_removal: bool,
-    pub(crate) may_write: bool,
-    pub(crate) csrf: &'a str,
+    pub(crate) ctx: &'a AdminContext,
 }
 
 impl Provider<'_> {
@@ -74,84 +74,84 @@ impl Provider<'_> {
         }
     }
 
-    pub(crate) fn title(&self, language: Language) -> &str {
+    pub(crate) fn title(&self) -> &str {
         match (self.is_new, self.channel) {
             (false, _) => self.name,
-            (true, Channel::Sms) => language.say(msg::provider_new_sms_provider),
-            (true, Channel::Email) => language.say(msg::provider_new_mail_server),
-            (true, Channel::Voice) => language.say(msg::provider_new_voice_service),
-            (true, Channel::Push) => language.say(msg::provider_new_push_service),
+            (true, Channel::Sms) => self.ctx.say(msg::provider_new_sms_provider),
+            (true, Channel::Email) => self.ctx.say(msg::provider_new_mail_server),
+            (true, Channel::Voice) => self.ctx.say(msg::provider_new_voice_service),
+            (true, Channel::Push) => self.ctx.say(msg::provider_new_push_service),
         }
     }
 
-    pub(crate) fn render(&self, language: Language) -> Html {
+    pub(crate) fn render(&self) -> Html {
         html! {
             div.work.person.provider {
-                (breadcrumbs(&[("/manage/messages", Section::Messages.name(language))], channel_label(self.channel, language)))
+                (breadcrumbs(&[("/manage/messages", Section::Messages.name(self.ctx.language))], channel_label(self.channel, self.ctx.language)))
                 div.head {
-                    h1 { (self.title(language)) @if !self.is_new { " " span.soft.small { (class_label(self.kind, language)) } } }
-                    @if self.is_default { (StatusStyle::Healthy.badge(&language.say(msg::common_default))) }
-                    @if self.may_write && !self.is_new && !self.is_default {
-                        (self.action_button("default", language.say(msg::common_make_default)))
+                    h1 { (self.title()) @if !self.is_new { " " span.soft.small { (class_label(self.kind, self.ctx.language)) } } }
+                    @if self.is_default { (StatusStyle::Healthy.badge(&self.ctx.say(msg::common_default))) }
+                    @if self.ctx.may_write() && !self.is_new && !self.is_default {
+                        (self.action_button("default", self.ctx.say(msg::common_make_default)))
                     }
                 }
-                @if self.is_new { (self.class_picker(language)) }
-                @if self.confirm_removal { (self.removal_dialog(language)) }
-                (self.form(language))
-                @if !self.is_new { (self.delete_section(language)) }
+                @if self.is_new { (self.class_picker()) }
+                @if self.confirm_removal { (self.removal_dialog()) }
+                (self.form())
+                @if !self.is_new { (self.delete_section()) }
             }
         }
     }
 
     fn action_button(&self, action: &str, text: &str) -> Html {
-        Form { action: &self.url(), csrf: self.csrf }.button("", "action", action, text)
+        self.ctx.form(&self.url()).button("", "action", action, text)
     }
 
-    fn class_picker(&self, language: Language) -> Html {
+    fn class_picker(&self) -> Html {
         let all = classes(self.channel);
         html! {
             @if all.len() > 1 {
-                nav.chips aria-label=(language.say(msg::provider_protocol)) {
+                nav.chips aria-label=(self.ctx.say(msg::provider_protocol)) {
                     @for kind in all {
                         a.chip href={ "/manage/messages/" (self.channel.name()) "/new?kind=" (class_name(*kind)) }
-                            aria-current=[(*kind == self.kind).then_some("true")] { (class_label(*kind, language)) }
+                            aria-current=[(*kind == self.kind).then_some("true")] { (class_label(*kind, self.ctx.language)) }
                     }
                 }
             }
         }
     }
 
-    fn form(&self, language: Language) -> Html {
-        let (editor, table) = (self.editor, self.table(language));
+    fn form(&self) -> Html {
+        let (editor, table) = (self.editor, self.table());
         let content = html! {
             // Pressing Enter activates the first button, and a recipient is typed to be tested.
             button.hidden name="action" value="test" data-part="tested" tabindex="-1" aria-hidden="true" {}
             @match editor.action() {
                 "test" => {}
                 "save" => (editor.not_saved(&table, &self.url())),
-                _ => (editor.alert(language.say(msg::common_action_failed), &[], &self.url())),
+                _ => (editor.alert(self.ctx.say(msg::common_action_failed), &[], &self.url())),
             }
             @if self.form.is_some() {
-                fieldset disabled[!self.may_write] { (editor.fields(&table)) }
-                @if self.may_write {
-                    (dialog_buttons(language, "main", "save", language.say(msg::common_save), "/manage/messages"))
+                fieldset disabled[!self.ctx.may_write()] { (editor.fields(&table)) }
+                @if self.ctx.may_write() {
+                    (dialog_buttons(self.ctx.language, "main", "save", self.ctx.say(msg::common_save), "/manage/messages"))
                 }
             } @else {
-                p { (language.say(msg::provider_provider_password_protected_so)) }
+                p { (self.ctx.say(msg::provider_provider_password_protected_so)) }
             }
-            (self.test_panel(language, &table))
+            (self.test_panel(&table))
         };
         editor.form(&self.url(), "", &content)
     }
 
-    pub(crate) fn table(&self, language: Language) -> Vec<Group<'static>> {
+    pub(crate) fn table(&self) -> Vec<Group<'static>> {
         let Some(form) = self.form else { return Vec::new() };
-        let say = |text| language.say(text);
+        let say = |text| self.ctx.say(text);
         let settings = |is_advanced: bool| {
             let fields = fields_of(self.kind).filter(move |field| field.is_advanced == is_advanced);
-            fields.map(|setting| setting_field(language, &setting, form.values.get(setting.key)))
+            fields.map(|setting| setting_field(self.ctx.language, &setting, form.values.get(setting.key)))
         };
-        let name = Field::new("name", language.say(msg::common_name), Control::Text)
+        let name = Field::new("name", self.ctx.say(msg::common_name), Control::Text)
             .help(say(msg::provider_letters_digits_and));
         let control = if has_timeout_setting(self.kind) { Control::Hidden } else { Control::Text };
         let timeout = Field::new("timeout", say(msg::provider_timeout_seconds), control)
@@ -171,30 +171,30 @@ impl Provider<'_> {
         ]
     }
 
-    fn test_panel(&self, language: Language, table: &[Group<'_>]) -> Html {
-        let (label, placeholder) = recipient(self.channel, language);
+    fn test_panel(&self, table: &[Group<'_>]) -> Html {
+        let (label, placeholder) = recipient(self.channel, self.ctx.language);
         let to = Field { placeholder, ..Field::new("to", label, Control::Text) };
         html! {
-            section.trial aria-label=(language.say(msg::provider_test)) {
-                @if self.may_write {
+            section.trial aria-label=(self.ctx.say(msg::provider_test)) {
+                @if self.ctx.may_write() {
                     div.field {
                         label for="to" { (label) }
                         div.row {
                             (self.editor.input(&to, None))
-                            button.button name="action" value="test" data-part="tested" { (language.say(msg::common_test)) }
+                            button.button name="action" value="test" data-part="tested" { (self.ctx.say(msg::common_test)) }
                         }
                         span.help {
-                            (language.say(msg::provider_tests_settings_above_including))
+                            (self.ctx.say(msg::provider_tests_settings_above_including))
                         }
                     }
                 } @else {
-                    button.button name="action" value="test" data-part="tested" { (language.say(msg::provider_test_connection)) }
+                    button.button name="action" value="test" data-part="tested" { (self.ctx.say(msg::provider_test_connection)) }
                 }
                 div role="status" {
                     div #tested {
-                        p.wait.soft { (language.say(msg::provider_waiting_for_response)) }
-                        @if let Some(result) = self.test_result { (result.render(language)) }
-                        @if self.editor.action() == "test" { (self.editor.alert(language.say(msg::provider_not_tested), table, &self.url())) }
+                        p.wait.soft { (self.ctx.say(msg::provider_waiting_for_response)) }
+                        @if let Some(result) = self.test_result { (result.render(self.ctx.language)) }
+                        @if self.editor.action() == "test" { (self.editor.alert(self.ctx.say(msg::provider_not_tested), table, &self.url())) }
                     }
                 }
             }
@@ -202,11 +202,11 @@ impl Provider<'_> {
     }
 
     /// Renders the delete button, or the reason why the provider cannot be deleted.
-    fn delete_section(&self, language: Language) -> Html {
+    fn delete_section(&self) -> Html {
         html! {
             @if !self.used_by.is_empty() {
                 p.soft {
-                    (language.say(msg::provider_provider_cannot_deleted_because))
+                    (self.ctx.say(msg::provider_provider_cannot_deleted_because))
                     @for (index, usage) in self.used_by.iter().enumerate() {
                         @if index > 0 { ", " }
                         a href={ "/manage/policies/" (url_encode(usage.policy.as_str())) } { (usage.policy) }
@@ -215,33 +215,34 @@ impl Provider<'_> {
                 }
             } @else if self.is_default && !self.is_only_provider {
                 p.soft {
-                    (language.say(msg::provider_default_provider_cannot_deleted))
+                    (self.ctx.say(msg::provider_default_provider_cannot_deleted))
                 }
-            } @else if self.may_write && !self.confirm_removal {
-                p { (button("stop", &format!("{}?ask=remove", self.url()), None, language.say(msg::common_delete_dialog))) }
+            } @else if self.ctx.may_write() && !self.confirm_removal {
+                p { (button("stop", &format!("{}?ask=remove", self.url()), None, self.ctx.say(msg::common_delete_dialog))) }
             }
         }
     }
 
-    fn removal_dialog(&self, language: Language) -> Html {
-        let form = Form { action: &self.url(), csrf: self.csrf };
+    fn removal_dialog(&self) -> Html {
+        let url = self.url();
+        let form = self.ctx.form(&url);
         let content = html! {
             @if self.form.is_none() {
-                (field("managed", language.say(msg::provider_protection_password), "", None,
+                (field("managed", self.ctx.say(msg::provider_protection_password), "", None,
                     &html! { input.input type="password" name="managed" id="managed" autocomplete="off" required; }))
             }
-            (dialog_buttons(language, "", "remove", language.say(msg::common_delete), &self.url()))
+            (dialog_buttons(self.ctx.language, "", "remove", self.ctx.say(msg::common_delete), &self.url()))
         };
         let consequence = match (self.is_only_provider, self.channel) {
-            (false, _) => language.say(msg::provider_settings_and_password_will),
-            (true, Channel::Sms) => language.say(msg::provider_users_will_no_longer),
-            (true, Channel::Email) => language.say(msg::provider_users_will_no_longer_receive),
-            (true, Channel::Voice) => language.say(msg::provider_users_will_no_longer_receive_codes),
-            (true, Channel::Push) => language.say(msg::provider_linotp_app_will_no),
+            (false, _) => self.ctx.say(msg::provider_settings_and_password_will),
+            (true, Channel::Sms) => self.ctx.say(msg::provider_users_will_no_longer),
+            (true, Channel::Email) => self.ctx.say(msg::provider_users_will_no_longer_receive),
+            (true, Channel::Voice) => self.ctx.say(msg::provider_users_will_no_longer_receive_codes),
+            (true, Channel::Push) => self.ctx.say(msg::provider_linotp_app_will_no),
         };
         Note {
             tone: Tone::Warn,
-            title: &say!(language, common_delete_name, name = self.name),
+            title: &say!(self.ctx.language, common_delete_name, name = self.name),
             text: consequence,
             buttons: Some(form.wrap("question", &content)),
         }
@@ -261,14 +262,14 @@ impl TestResult {
         let response = html! {
             details {
                 summary { (language.say(msg::provider_server_response)) }
-                pre.said { (self.server_response) }
+                pre.said { (self.response) }
             }
         };
         Note {
             tone,
             title,
             text: self.problem.as_deref().unwrap_or_default(),
-            buttons: (!self.server_response.is_empty()).then_some(response),
+            buttons: (!self.response.is_empty()).then_some(response),
         }
         .inline()
     }
@@ -321,9 +322,11 @@ mod tests {
     use super::*;
 
     static EDITOR: LazyLock<Editor> = LazyLock::new(|| Editor::with_input(&[]));
+    static WRITER: LazyLock<AdminContext> =
+        LazyLock::new(|| AdminContext::with_rights(Language::En, &["system/write"]));
 
     fn page(provider: &Provider<'_>) -> String {
-        provider.render(Language::En).into_string()
+        provider.render().into_string()
     }
 
     fn provider(form: Option<&FormValues>) -> Provider<'_> {
@@ -340,8 +343,7 @@ mod tests {
             editor: &EDITOR,
             test_result: None,
             confirm_removal: false,
-            may_write: true,
-            csrf: "c",
+            ctx: &WRITER,
         }
     }
 
@@ -354,7 +356,8 @@ mod tests {
         assert!(page(&in_use).contains("/manage/policies/texts") && !page(&in_use).contains("ask=remove"));
         let sole_provider = Provider { is_only_provider: true, ..provider.clone() };
         assert!(page(&sole_provider).contains("ask=remove"));
-        assert!(!page(&Provider { may_write: false, ..sole_provider }).contains("ask=remove"));
+        let reader = AdminContext::with_rights(Language::En, &[]);
+        assert!(!page(&Provider { ctx: &reader, ..sole_provider }).contains("ask=remove"));
     }
 
     #[test]

@@ -18,10 +18,10 @@ use tessera_core::record::{Channel, Key};
 use tessera_core::secret::SecretText;
 use tessera_texts::{Language, msg, text};
 
-use super::fields::{class_name, classes, fields_of};
+use super::fields::{class_name, classes};
 use super::form::{FormValues, Provider, TestResult};
 use super::form_mapping::{self, Draft};
-use super::view::{ProvidersPage, Row, url};
+use super::view::{self, config, kind, url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, page_with_confirmation};
@@ -33,11 +33,9 @@ const DEFAULT_TIMEOUT: &str = "5";
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Messages).await?;
-    let rows: Vec<Row> =
-        call.run_as_action("system/getProvider", ListProviders).await?.iter().map(row).collect();
-    let page = ProvidersPage { rows: &rows, may_write: ctx.has_right("system/write") };
+    let providers = call.run_as_action("system/getProvider", ListProviders).await?;
     let title = Section::Messages.name(ctx.language);
-    Ok(ctx.page_with_flash(&call, title, &page.render(ctx.language)))
+    Ok(ctx.page_with_flash(&call, title, &view::render(&ctx, &providers)))
 }
 
 /// `ANY /manage/messages/{type}/{name}`.
@@ -74,9 +72,7 @@ pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
 
 fn channel(call: &Call) -> Result<Channel, Refusal> {
     let code = call.path_param("type");
-    Channel::ALL
-        .into_iter()
-        .find(|channel| channel.name() == code)
+    Channel::named(code)
         .ok_or_else(|| invalid_param("type", format!("'{code}' is not one of sms, email, voice, push")))
 }
 
@@ -84,36 +80,6 @@ async fn list_providers(call: &Call, channel: Channel) -> Result<Vec<ListedProvi
     let mut all = call.run_as_action("system/getProvider", ListProviders).await?;
     all.retain(|provider| provider.channel == channel);
     Ok(all)
-}
-
-fn config(provider: &ListedProvider) -> Option<Value> {
-    serde_json::from_str(provider.view.config.as_ref()?).ok()
-}
-
-fn row(provider: &ListedProvider) -> Row {
-    let kind = kind(provider);
-    Row {
-        channel: provider.channel,
-        name: provider.name.to_string(),
-        kind,
-        location: kind
-            .zip(config(provider))
-            .map(|(kind, config)| location(kind, &config))
-            .unwrap_or_default(),
-        is_default: provider.view.is_default,
-        used_by: provider.used_by.clone(),
-    }
-}
-
-/// Returns the provider's host or path, taken from its first setting. URLs are reduced to host and port.
-fn location(kind: ProviderClass, config: &Value) -> String {
-    let first = fields_of(kind)
-        .next()
-        .map(|field| config.get(field.key).and_then(Value::as_str).unwrap_or(field.default_value()));
-    let first = first.unwrap_or_default();
-    let Some((_, rest)) = first.split_once("://") else { return first.to_owned() };
-    let host = rest.split(['/', '?']).next().unwrap_or_default();
-    host.rsplit('@').next().unwrap_or_default().to_owned()
 }
 
 struct ProviderContext {
@@ -205,22 +171,15 @@ impl ProviderContext {
                 let is_send_test = to.is_some();
                 let ProviderTest { problem, response } = match draft {
                     Some(draft) => {
-                        call.run_as_action(
-                            "system/testProvider",
-                            TestProviderDraft { provider: self.definition(call, draft)?, to },
-                        )
-                        .await?
+                        let request = TestProviderDraft { provider: self.definition(call, draft)?, to };
+                        call.run_as_action("system/testProvider", request).await?
                     }
                     None => {
-                        call.run_as_action("system/testProvider", TestProvider { params: self.params(), to })
-                            .await?
+                        let request = TestProvider { params: self.params(), to };
+                        call.run_as_action("system/testProvider", request).await?
                     }
                 };
-                Ok(ControlFlow::Continue(Some(TestResult {
-                    problem,
-                    server_response: response,
-                    is_send_test,
-                })))
+                Ok(ControlFlow::Continue(Some(TestResult { problem, response, is_send_test })))
             }
             ("default", _) => {
                 call.run_as_action("system/setDefaultProvider", SetDefaultProvider(self.params())).await??;
@@ -278,37 +237,9 @@ impl ProviderContext {
             editor,
             test_result,
             confirm_removal: call.params.text("ask") == Some("remove"),
-            may_write: ctx.has_right("system/write"),
-            csrf: &ctx.csrf,
+            ctx: &ctx,
         };
-        let content = (page.title(ctx.language), &page.render(ctx.language));
-        Ok(page_with_confirmation(call, &ctx, content, &self.name, &page.table(ctx.language)))
-    }
-}
-
-fn kind(provider: &ListedProvider) -> Option<ProviderClass> {
-    ProviderClass::find(provider.channel, &provider.view.class)
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn list_shows_hosts_without_credentials() {
-        for (kind, config, expected) in [
-            (
-                ProviderClass::HttpSms,
-                json!({"URL": "https://me:x@sms.example:8443/send?key=1"}),
-                "sms.example:8443",
-            ),
-            (ProviderClass::SmtpEmail, json!({"SMTP_SERVER": "mail.example"}), "mail.example"),
-            (ProviderClass::TwilioSms, json!({}), "api.twilio.com"),
-            (ProviderClass::FileSms, json!({}), ""),
-        ] {
-            assert_eq!(location(kind, &config), expected);
-        }
+        let content = (page.title(), &page.render());
+        Ok(page_with_confirmation(call, &ctx, content, &self.name, &page.table()))
     }
 }

@@ -14,12 +14,11 @@ use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::{RealmName, ResolverSpec};
 use tessera_texts::text;
 
-use super::view::{Member, PendingChange, RealmPage};
+use super::view::{PendingChange, RealmPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::resolvers::fields;
-use crate::admin::resolvers::handler::{extract_refusal, other_resolvers, set_realm};
-use crate::admin::resolvers::view::{ResolverType, realm_url};
+use crate::admin::resolvers::handler::{extract_refusal, set_realm};
+use crate::admin::resolvers::view::realm_url;
 use crate::components::form::problem_text;
 use crate::components::impact::is_unreviewed;
 use crate::layout::Section;
@@ -46,25 +45,17 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         true => unless_refused(&call, DelRealm { realm: Some(name.to_string()) }).await?,
         false => None,
     };
-    let members: Vec<Member> = realm.resolvers.iter().map(|spec| to_realm_member(spec, &overview)).collect();
-    let member_names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
     let page = RealmPage {
-        name: name.as_str(),
-        aliases: &realm.aliases,
-        members: &members,
-        other_resolvers: &other_resolvers(&overview, &member_names),
-        is_default: realm.default,
-        is_admin_realm: realm.admin,
+        ctx: &ctx,
+        realm,
+        overview: &overview,
         delete_confirmation: removal,
         deletion_impact,
         pending,
         problem: problem.as_deref(),
         refused_alias: call.params.text("alias").filter(|_| problem.is_some()).unwrap_or_default(),
-        may_change: ctx.has_right("system/write"),
-        may_list_users: ctx.has_right("admin/userlist"),
-        csrf: &ctx.csrf,
     };
-    Ok(ctx.page_with_flash(&call, name.as_str(), &page.render(ctx.language)))
+    Ok(ctx.page_with_flash(&call, name.as_str(), &page.render()))
 }
 
 async fn unreviewed_change<'a>(
@@ -86,15 +77,6 @@ async fn unreviewed_change<'a>(
     };
     let impact = impact.filter(|impact| is_unreviewed(impact, &call.params));
     Ok(impact.map(|impact| PendingChange { action, resolver, impact }))
-}
-
-fn to_realm_member(spec: &ResolverSpec, overview: &ResolverOverview) -> Member {
-    let view = overview.resolvers.iter().map(|(view, _)| view).find(|view| view.spec == *spec);
-    Member {
-        name: name_of(spec).to_owned(),
-        kind: view.map_or(ResolverType::Directory, fields::kind),
-        is_reachable: view.is_some() && !overview.unavailable_resolvers.contains_key(spec),
-    }
 }
 
 /// Counts the realm's tokens, if the administrator may view them.

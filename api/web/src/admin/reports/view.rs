@@ -1,10 +1,16 @@
 //! Renders current and historical token and user counts.
 
 use maud::{Html, html};
+use tessera_api_ops::reporting::trend::{Trend, TrendPeriod};
+use tessera_core::policy::NO_REALM;
+use tessera_core::time::UnixMillis;
+use tessera_core::user::RealmName;
 use tessera_texts::{Label, Language, msg, say};
 
+use crate::admin::context::AdminContext;
 use crate::components::form::{alert, dialog_buttons, dropdown, text, url_encode};
-use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field};
+use crate::components::timestamp::RelativeDay;
+use crate::components::{Icon, Note, Timestamp, Tone, button, field};
 
 /// The dashboard's "Users with a token".
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -30,49 +36,31 @@ pub(crate) struct RealmCounts {
     pub(crate) users: Option<u64>,
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct TrendChart {
-    /// The realm name; empty for tokens without a realm.
-    pub(crate) realm: String,
-    /// The peak count in each interval; `None` where there is no data.
-    pub(crate) steps: Vec<Option<u64>>,
-    /// The highest count in the period and the time it was reached. The time is `None` if the count was reached before
-    /// the period began.
-    pub(crate) highest: Option<(u64, Option<Timestamp>)>,
-    pub(crate) all_time_peak: Option<u64>,
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct TrendSection {
-    /// The first day, `YYYY-MM-DD`.
-    pub(crate) from: String,
-    pub(crate) to: String,
+pub(crate) struct TrendSection<'a> {
+    pub(crate) ctx: &'a AdminContext,
+    pub(crate) period: TrendPeriod,
     pub(crate) status: &'static str,
-    /// Length of each interval in days.
-    pub(crate) days: u64,
-    pub(crate) step_starts: Vec<Timestamp>,
-    pub(crate) trends: Vec<TrendChart>,
+    /// The realms for which a count was ever recorded.
+    pub(crate) trends: Vec<(RealmName, Trend)>,
     /// Whether a policy enables reporting; `None` if the caller may not view policies.
     pub(crate) is_recorded: Option<bool>,
-    pub(crate) may_export: bool,
-    pub(crate) may_purge: bool,
-    /// The suggested cutoff date, if the delete dialog is open.
-    pub(crate) purge_before: Option<String>,
+    pub(crate) confirms_purge: bool,
 }
 
-#[derive(Clone, Debug)]
 pub(crate) struct Reports<'a> {
-    /// Counts by realm name (empty for tokens without a realm). `None` if the caller may not view them.
-    pub(crate) today: Option<&'a [(String, RealmCounts)]>,
+    pub(crate) ctx: &'a AdminContext,
+    /// Counts by realm. `None` if the caller may not view them.
+    pub(crate) today: Option<&'a [(RealmName, RealmCounts)]>,
     /// Totals. A token in several realms counts once.
     pub(crate) totals: RealmCounts,
-    pub(crate) may_count_users: bool,
-    pub(crate) trend: Option<&'a TrendSection>,
+    pub(crate) trend: Option<&'a TrendSection<'a>>,
     pub(crate) problem: Option<&'a str>,
-    pub(crate) csrf: &'a str,
 }
 
-const PAGE: &str = "/manage/reports";
+pub(super) const PAGE: &str = "/manage/reports";
+const DAY_MS: u64 = 86_400_000;
+/// Age in days of the cutoff date that the dialog for deleting old reports suggests.
+const DEFAULT_RETENTION_DAYS: u64 = 365;
 
 /// The selectable token statuses, by their LinOTP names.
 const STATES: [(&str, Label); 6] = [
@@ -84,8 +72,8 @@ const STATES: [(&str, Label); 6] = [
     ("total users", msg::report_token_owners),
 ];
 
-fn realm(language: Language, name: &str) -> &str {
-    if name.is_empty() { language.say(msg::report_no_realm) } else { name }
+fn realm(language: Language, name: &RealmName) -> &str {
+    if name.as_str() == NO_REALM { language.say(msg::report_no_realm) } else { name.as_str() }
 }
 
 fn number(language: Language, number: Option<u64>) -> String {
@@ -93,23 +81,23 @@ fn number(language: Language, number: Option<u64>) -> String {
 }
 
 impl Reports<'_> {
-    pub(crate) fn render(&self, language: Language) -> Html {
+    pub(crate) fn render(&self) -> Html {
         html! {
             div.work.person.settings.reports {
                 div.head {
-                    h1 { (language.say(msg::common_reports)) }
-                    @if let Some(past) = self.trend.filter(|past| past.may_export && past.has_data()) {
-                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}&until={}", url_encode(&past.from), url_encode(&past.to)), None, language.say(msg::common_export_csv)))
+                    h1 { (self.ctx.say(msg::common_reports)) }
+                    @if let Some([from, to]) = self.trend.filter(|past| self.ctx.has_right("reporting.access/show") && past.has_data()).map(TrendSection::days) {
+                        (button("", &format!("/reporting/show?outform=csv&status=*&date={}&until={}", url_encode(&from), url_encode(&to)), None, self.ctx.say(msg::common_export_csv)))
                     }
                 }
                 (alert(self.problem))
-                @if let Some(rows) = self.today { (self.current_counts_section(language, rows)) }
-                @if let Some(past) = self.trend { (past.render(language, self.csrf)) }
+                @if let Some(rows) = self.today { (self.current_counts_section(rows)) }
+                @if let Some(past) = self.trend { (past.render()) }
             }
         }
     }
 
-    fn current_counts_section(&self, language: Language, rows: &[(String, RealmCounts)]) -> Html {
+    fn current_counts_section(&self, rows: &[(RealmName, RealmCounts)]) -> Html {
         let has_user_counts = self.totals.users.is_some();
         let line = |name: &str, counts: &RealmCounts| {
             let RealmCounts { tokens, enabled, pending, enrolled, assigned, owner_count: owners, users } =
@@ -119,128 +107,140 @@ impl Reports<'_> {
             html! {
                 tr {
                     th scope="row" { (name) }
-                    @for count in [tokens, enabled, disabled, pending, assigned, unassigned, owners] { td.end { (language.number(count)) } }
+                    @for count in [tokens, enabled, disabled, pending, assigned, unassigned, owners] { td.end { (self.ctx.language.number(count)) } }
                     td.end {
                         @match enrolled {
                             EnrolledUsers::NotCounted => { "–" }
-                            EnrolledUsers::Unknown => { (language.say(msg::common_user_list_incomplete)) }
-                            EnrolledUsers::Counted(count) => { (language.number(count)) }
+                            EnrolledUsers::Unknown => { (self.ctx.say(msg::common_user_list_incomplete)) }
+                            EnrolledUsers::Counted(count) => { (self.ctx.language.number(count)) }
                         }
                     }
-                    @if has_user_counts { td.end { (number(language, users)) } }
+                    @if has_user_counts { td.end { (number(self.ctx.language, users)) } }
                 }
             }
         };
         html! {
             section #today {
                 div.head {
-                    h2 { (language.say(msg::common_today)) }
-                    @if self.may_count_users && !has_user_counts {
+                    h2 { (self.ctx.say(msg::common_today)) }
+                    @if self.ctx.has_right("monitoring/userinfo") && !has_user_counts {
                         a.small href={ (PAGE) "?people=yes" } data-part="today" {
-                            (language.say(msg::report_count_all_users))
+                            (self.ctx.say(msg::report_count_all_users))
                         }
                     }
                 }
-                div.scroll tabindex="0" role="region" aria-label=(language.say(msg::report_current_counts)) {
+                div.scroll tabindex="0" role="region" aria-label=(self.ctx.say(msg::report_current_counts)) {
                     table.table.numbers {
                         thead {
                             tr {
-                                th { (language.say(msg::common_realm)) }
-                                th.end { (language.say(msg::common_tokens)) }
-                                th.end { (language.say(msg::common_enabled)) }
-                                th.end { (language.say(msg::common_disabled)) }
-                                th.end { (language.say(msg::common_setup_incomplete)) }
-                                th.end { (language.say(msg::report_assigned)) }
-                                th.end { (language.say(msg::common_unassigned_label)) }
-                                th.end { (language.say(msg::report_token_owners)) }
-                                th.end { (language.say(msg::common_users_with_token)) }
-                                @if has_user_counts { th.end { (language.say(msg::common_users)) } }
+                                th { (self.ctx.say(msg::common_realm)) }
+                                th.end { (self.ctx.say(msg::common_tokens)) }
+                                th.end { (self.ctx.say(msg::common_enabled)) }
+                                th.end { (self.ctx.say(msg::common_disabled)) }
+                                th.end { (self.ctx.say(msg::common_setup_incomplete)) }
+                                th.end { (self.ctx.say(msg::report_assigned)) }
+                                th.end { (self.ctx.say(msg::common_unassigned_label)) }
+                                th.end { (self.ctx.say(msg::report_token_owners)) }
+                                th.end { (self.ctx.say(msg::common_users_with_token)) }
+                                @if has_user_counts { th.end { (self.ctx.say(msg::common_users)) } }
                             }
                         }
-                        tbody { @for (name, counts) in rows { (line(realm(language, name), counts)) } }
-                        @if rows.len() > 1 { tfoot { (line(language.say(msg::report_total), &self.totals)) } }
+                        tbody { @for (name, counts) in rows { (line(realm(self.ctx.language, name), counts)) } }
+                        @if rows.len() > 1 { tfoot { (line(self.ctx.say(msg::report_total), &self.totals)) } }
                     }
                 }
                 p.soft.small {
-                    (language.say(msg::report_token_owners_include_administrators))
+                    (self.ctx.say(msg::report_token_owners_include_administrators))
                 }
             }
         }
     }
 }
 
-impl TrendSection {
-    fn has_data(&self) -> bool {
-        self.trends.iter().any(|trend| trend.all_time_peak.is_some())
+impl TrendSection<'_> {
+    const fn has_data(&self) -> bool {
+        !self.trends.is_empty()
     }
 
-    fn render(&self, language: Language, csrf: &str) -> Html {
+    /// Returns the first and the last day of the period.
+    fn days(&self) -> [String; 2] {
+        [self.period.from, UnixMillis(self.period.to.0.saturating_sub(DAY_MS))].map(iso_date)
+    }
+
+    fn render(&self) -> Html {
+        let may_purge = self.ctx.has_right("reporting.access/delete_before");
         html! {
             section #past {
-                div.head { h2 { (language.say(msg::report_over_time)) } }
-                @if self.is_recorded == Some(false) { (reporting_disabled_note(language)) }
+                div.head { h2 { (self.ctx.say(msg::report_over_time)) } }
+                @if self.is_recorded == Some(false) { (reporting_disabled_note(self.ctx.language)) }
                 @if self.has_data() {
-                    (self.filter_form(language))
-                    (self.table(language))
-                    (self.steps(language))
+                    (self.filter_form())
+                    (self.table())
+                    (self.steps())
                 } @else if self.is_recorded.is_none() {
-                    p.soft { (language.say(msg::report_no_counts_recorded_may)) }
+                    p.soft { (self.ctx.say(msg::report_no_counts_recorded_may)) }
                 } @else if self.is_recorded == Some(true) {
-                    p.soft { (language.say(msg::report_no_counts_changed_since)) }
+                    p.soft { (self.ctx.say(msg::report_no_counts_changed_since)) }
                 }
-                @if let Some(day) = &self.purge_before {
-                    (purge_dialog(language, day, csrf))
-                } @else if self.may_purge && self.has_data() {
-                    p { (button("stop", &format!("{PAGE}?ask=forget"), None, language.say(msg::report_delete_old_data))) }
+                @if may_purge && self.confirms_purge {
+                    (purge_dialog(self.ctx))
+                } @else if may_purge && self.has_data() {
+                    p { (button("stop", &format!("{PAGE}?ask=forget"), None, self.ctx.say(msg::report_delete_old_data))) }
                 }
             }
         }
     }
 
-    fn filter_form(&self, language: Language) -> Html {
-        let states = STATES.map(|(name, text)| (name, language.say(text)));
+    fn filter_form(&self) -> Html {
+        let [from, to] = self.days();
+        let states = STATES.map(|(name, text)| (name, self.ctx.say(text)));
         html! {
             form.period action=(PAGE) {
-                (field("status", language.say(msg::report_metric), "", None, &dropdown("status", &states, self.status)))
-                (field("from", language.say(msg::common_from), "", None, &text("from", "date", &self.from)))
-                (field("to", language.say(msg::report_to), "", None, &text("to", "date", &self.to)))
-                button.button { (language.say(msg::report_show)) }
+                (field("status", self.ctx.say(msg::report_metric), "", None, &dropdown("status", &states, self.status)))
+                (field("from", self.ctx.say(msg::common_from), "", None, &text("from", "date", &from)))
+                (field("to", self.ctx.say(msg::report_to), "", None, &text("to", "date", &to)))
+                button.button { (self.ctx.say(msg::report_show)) }
             }
         }
     }
 
-    fn table(&self, language: Language) -> Html {
-        let y_max =
-            self.trends.iter().flat_map(|trend| &trend.steps).flatten().max().copied().unwrap_or_default();
-        let visible = self.trends.iter().filter(|trend| trend.all_time_peak.is_some());
+    fn table(&self) -> Html {
+        let y_max = self
+            .trends
+            .iter()
+            .flat_map(|(_, trend)| &trend.steps)
+            .flatten()
+            .max()
+            .copied()
+            .unwrap_or_default();
         html! {
-            div.scroll tabindex="0" role="region" aria-label=(language.say(msg::report_counts_over_time)) {
+            div.scroll tabindex="0" role="region" aria-label=(self.ctx.say(msg::report_counts_over_time)) {
                 table.table.numbers {
                     thead {
                         tr {
-                            th { (language.say(msg::common_realm)) }
-                            th.end { (language.say(msg::report_end_period)) }
-                            th.end { (language.say(msg::report_peak)) }
-                            th { (language.say(msg::report_reached)) }
-                            th.end { (language.say(msg::report_all_time_peak)) }
-                            th { (language.say(msg::report_trend)) }
+                            th { (self.ctx.say(msg::common_realm)) }
+                            th.end { (self.ctx.say(msg::report_end_period)) }
+                            th.end { (self.ctx.say(msg::report_peak)) }
+                            th { (self.ctx.say(msg::report_reached)) }
+                            th.end { (self.ctx.say(msg::report_all_time_peak)) }
+                            th { (self.ctx.say(msg::report_trend)) }
                         }
                     }
                     tbody {
-                        @for trend in visible {
+                        @for (name, trend) in &self.trends {
                             tr {
-                                th scope="row" { (realm(language, &trend.realm)) }
-                                td.end { (number(language, trend.steps.last().copied().flatten())) }
-                                td.end { b { (number(language, trend.highest.as_ref().map(|(count, _)| *count))) } }
+                                th scope="row" { (realm(self.ctx.language, name)) }
+                                td.end { (number(self.ctx.language, trend.steps.last().copied().flatten())) }
+                                td.end { b { (number(self.ctx.language, trend.period_peak.map(|(count, _)| count))) } }
                                 td.soft {
-                                    @match &trend.highest {
-                                        Some((_, Some(when))) => (when.render_short(language)),
-                                        Some((_, None)) => (language.say(msg::report_earlier)),
+                                    @match trend.period_peak {
+                                        Some((_, Some(when))) => (date(self.ctx.now, when).render_short(self.ctx.language)),
+                                        Some((_, None)) => (self.ctx.say(msg::report_earlier)),
                                         None => "–",
                                     }
                                 }
-                                td.end { (number(language, trend.all_time_peak)) }
-                                td { (chart(language, &trend.steps, y_max)) }
+                                td.end { (number(self.ctx.language, trend.all_time_peak)) }
+                                td { (chart(self.ctx.language, &trend.steps, y_max)) }
                             }
                         }
                     }
@@ -249,14 +249,12 @@ impl TrendSection {
         }
     }
 
-    fn steps(&self, language: Language) -> Html {
-        let visible: Vec<&TrendChart> =
-            self.trends.iter().filter(|trend| trend.all_time_peak.is_some()).collect();
-        let title = match self.days {
-            1 => language.say(msg::report_daily_peaks),
-            7 => language.say(msg::report_weekly_peaks),
-            30 => language.say(msg::report_30_day_peaks),
-            _ => language.say(msg::report_yearly_peaks),
+    fn steps(&self) -> Html {
+        let title = match self.period.days {
+            1 => self.ctx.say(msg::report_daily_peaks),
+            7 => self.ctx.say(msg::report_weekly_peaks),
+            30 => self.ctx.say(msg::report_30_day_peaks),
+            _ => self.ctx.say(msg::report_yearly_peaks),
         };
         html! {
             details {
@@ -265,15 +263,15 @@ impl TrendSection {
                     table.table.numbers {
                         thead {
                             tr {
-                                th { (language.say(msg::report_from)) }
-                                @for trend in &visible { th.end { (realm(language, &trend.realm)) } }
+                                th { (self.ctx.say(msg::report_from)) }
+                                @for (name, _) in &self.trends { th.end { (realm(self.ctx.language, name)) } }
                             }
                         }
                         tbody {
-                            @for (index, begin) in self.step_starts.iter().enumerate() {
+                            @for (index, begin) in self.period.start_times().enumerate() {
                                 tr {
-                                    th scope="row" { (begin.render_short(language)) }
-                                    @for trend in &visible { td.end { (number(language, trend.steps.get(index).copied().flatten())) } }
+                                    th scope="row" { (date(self.ctx.now, begin).render_short(self.ctx.language)) }
+                                    @for (_, trend) in &self.trends { td.end { (number(self.ctx.language, trend.steps.get(index).copied().flatten())) } }
                                 }
                             }
                         }
@@ -295,18 +293,35 @@ fn reporting_disabled_note(language: Language) -> Html {
     .inline()
 }
 
-fn purge_dialog(language: Language, day: &str, csrf: &str) -> Html {
+fn purge_dialog(ctx: &AdminContext) -> Html {
+    let day = iso_date(UnixMillis(ctx.now.0.saturating_sub(DEFAULT_RETENTION_DAYS * DAY_MS)));
     let content = html! {
-        (field("date", language.say(msg::report_delete_data_before), "", None, &text("date", "date", day)))
-        (dialog_buttons(language, "", "forget", language.say(msg::common_delete), PAGE))
+        (field("date", ctx.say(msg::report_delete_data_before), "", None, &text("date", "date", &day)))
+        (dialog_buttons(ctx.language, "", "forget", ctx.say(msg::common_delete), PAGE))
     };
     Note {
         tone: Tone::Warn,
-        title: language.say(msg::report_delete_old_report_data),
-        text: language.say(msg::report_data_deleted_from_all),
-        buttons: Some(Form { action: PAGE, csrf }.wrap("question", &content)),
+        title: ctx.say(msg::report_delete_old_report_data),
+        text: ctx.say(msg::report_data_deleted_from_all),
+        buttons: Some(ctx.form(PAGE).wrap("question", &content)),
     }
     .inline()
+}
+
+/// Formats a date as `YYYY-MM-DD`.
+fn iso_date(at: UnixMillis) -> String {
+    at.format("%F")
+}
+
+/// Converts `at` to an absolute date. Reports use UTC days, so "today" and "yesterday" could be misleading.
+fn date(now: UnixMillis, at: UnixMillis) -> Timestamp {
+    let (of, today) = (at.to_civil(), now.to_civil());
+    let [month, day, hour, minute] = [of.month(), of.day(), of.hour(), of.minute()].map(i8::unsigned_abs);
+    let day = match of.year() == today.year() {
+        true => RelativeDay::ThisYear { month, day },
+        false => RelativeDay::Other { year: of.year().unsigned_abs(), month, day },
+    };
+    Timestamp { exact: iso_date(at), day, hour, minute }
 }
 
 /// Chart height in SVG user units.
@@ -351,12 +366,11 @@ mod tests {
         let page = |today| {
             let all =
                 RealmCounts { tokens: 3, enabled: 2, assigned: 1, owner_count: 1, ..RealmCounts::default() };
-            Reports { today, totals: all, may_count_users: false, trend: None, problem: None, csrf: "" }
-                .render(Language::En)
-                .into_string()
+            let ctx = &AdminContext::with_rights(Language::En, &[]);
+            Reports { ctx, today, totals: all, trend: None, problem: None }.render().into_string()
         };
         assert!(!page(None).contains("Today") && !page(None).contains("Over time"));
-        let rows = [(String::new(), RealmCounts { tokens: 1284, ..RealmCounts::default() })];
+        let rows = [(RealmName::from(NO_REALM), RealmCounts { tokens: 1284, ..RealmCounts::default() })];
         assert!(page(Some(&rows)).contains("1,284") && page(Some(&rows)).contains("No realm"));
     }
 }

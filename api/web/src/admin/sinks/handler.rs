@@ -44,15 +44,14 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
         (_, "", Some("remove"), Some(_)) => Dialog::Remove(&name),
         _ => Dialog::Closed,
     };
-    let (node, may_write) = (call.shared.node.name(), ctx.has_right("system/write"));
-    let page = SinksPage { sinks: &sinks, node, dialog, editor: &editor, may_write, csrf: &ctx.csrf };
-    let page = (Section::Sinks.name(ctx.language), &page.render(ctx.language));
+    let page = SinksPage { ctx: &ctx, sinks: &sinks, node: call.shared.node.name(), dialog, editor: &editor };
+    let table = stored.map(|_| table(ctx.language, stored)).unwrap_or_default();
     Ok(page_with_confirmation(
         &call,
         &ctx,
-        page,
+        (Section::Sinks.name(ctx.language), &page.render()),
         &name,
-        &stored.map(|_| table(ctx.language, stored)).unwrap_or_default(),
+        &table,
     ))
 }
 

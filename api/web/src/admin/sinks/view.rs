@@ -6,10 +6,11 @@ use tessera_core::decide::system::sinks::SinkStatus;
 use tessera_texts::{Language, msg, say};
 
 use super::table::table;
+use crate::admin::context::AdminContext;
 use crate::admin::forms::Editor;
 use crate::components::form::{dialog_buttons, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Tone, button, copyable_secret, hidden_input};
+use crate::components::{Icon, Note, Tone, button, copyable_secret, hidden_input};
 use crate::layout::Section;
 
 pub(super) const PAGE: &str = Section::Sinks.url();
@@ -31,52 +32,47 @@ pub(super) struct SinksPage<'a> {
     pub(super) node: &'a str,
     pub(super) dialog: Dialog<'a>,
     pub(super) editor: &'a Editor,
-    pub(super) may_write: bool,
-    pub(super) csrf: &'a str,
+    pub(super) ctx: &'a AdminContext,
 }
 
 impl SinksPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Html {
+    pub(super) fn render(&self) -> Html {
         let has_form = !matches!(self.dialog, Dialog::Closed | Dialog::Tested { .. });
         html! {
             div.work.person.settings {
                 div.head {
-                    h1 { (Section::Sinks.name(language)) }
-                    @if self.may_write && !has_form {
-                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say(msg::sink_new_event_sink)))
+                    h1 { (Section::Sinks.name(self.ctx.language)) }
+                    @if self.ctx.may_write() && !has_form {
+                        (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), self.ctx.say(msg::sink_new_event_sink)))
                     }
                 }
-                (self.render_dialog(language))
+                (self.render_dialog())
                 @if !self.sinks.is_empty() {
-                    ul.card.items.lines { @for sink in self.sinks { (self.row(language, sink)) } }
+                    ul.card.items.lines { @for sink in self.sinks { (self.row(sink)) } }
                 } @else if !has_form {
                     div.empty {
-                        h2 { (language.say(msg::sink_no_event_sinks_yet)) }
-                        p.soft { (language.say(msg::sink_send_logins_and_changes)) }
+                        h2 { (self.ctx.say(msg::sink_no_event_sinks_yet)) }
+                        p.soft { (self.ctx.say(msg::sink_send_logins_and_changes)) }
                     }
                 }
             }
         }
     }
 
-    fn row(
-        &self,
-        language: Language,
-        SinkStatus { name, sink, cursor, lag, framing_in_use }: &SinkStatus,
-    ) -> Html {
+    fn row(&self, SinkStatus { name, sink, cursor, lag, framing_in_use }: &SinkStatus) -> Html {
         let dialog_url = |ask| dialog_url(ask, name.as_str());
         let is_syslog = framing_in_use.is_some();
         let (style, status) = match (sink.is_enabled, &cursor.failure) {
-            (false, _) => (StatusStyle::Off, language.say(msg::sink_paused)),
-            (true, Some(_)) => (StatusStyle::Error, language.say(msg::sink_failing)),
-            (true, None) if is_syslog => (StatusStyle::New, language.say(msg::sink_unconfirmed)),
-            (true, None) => (StatusStyle::Healthy, language.say(msg::sink_active)),
+            (false, _) => (StatusStyle::Off, self.ctx.say(msg::sink_paused)),
+            (true, Some(_)) => (StatusStyle::Error, self.ctx.say(msg::sink_failing)),
+            (true, None) if is_syslog => (StatusStyle::New, self.ctx.say(msg::sink_unconfirmed)),
+            (true, None) => (StatusStyle::Healthy, self.ctx.say(msg::sink_active)),
         };
         let buttons = html! {
             input type="hidden" name="name" value=(name.as_str());
-            button.button name="action" value="try" { (language.say(msg::common_test)) }
-            (button("", &dialog_url("edit"), None, language.say(msg::common_edit)))
-            (button("stop", &dialog_url("remove"), None, language.say(msg::common_remove)))
+            button.button name="action" value="try" { (self.ctx.say(msg::common_test)) }
+            (button("", &dialog_url("edit"), None, self.ctx.say(msg::common_edit)))
+            (button("stop", &dialog_url("remove"), None, self.ctx.say(msg::common_remove)))
         };
         html! {
             li {
@@ -86,65 +82,68 @@ impl SinksPage<'_> {
                     p.soft {
                         (&*sink.url) " · " (sink.format.name().to_uppercase())
                         @if let Some(framing) = framing_in_use { " · Framing " (framing.name()) }
-                        @if sink.syslog.is_strict { " · " (language.say(msg::sink_strict_confirmation)) }
+                        @if sink.syslog.is_strict { " · " (self.ctx.say(msg::sink_strict_confirmation)) }
                         @if !sink.filter.types.is_empty() { " · " (sink.filter.types.join(", ")) }
                         @for realm in &sink.filter.realms { " · Realm " (realm.as_str()) }
-                        @if *lag > 0 { " · " (say!(language, sink_lag_waiting, lag)) }
+                        @if *lag > 0 { " · " (say!(self.ctx.language, sink_lag_waiting, lag)) }
                     }
                     @if let Some(failure) = cursor.failure.as_ref().filter(|_| sink.is_enabled) {
                         p.problem lang="en" { (&*failure.message) }
                     } @else if is_syslog && sink.is_enabled {
-                        p.soft { (unconfirmed_advice(language, sink.syslog.is_strict)) }
+                        p.soft { (unconfirmed_advice(self.ctx.language, sink.syslog.is_strict)) }
                     }
                 }
                 (style.badge(&html! { (status) }))
-                @if self.may_write { (Form { action: PAGE, csrf: self.csrf }.wrap("buttons", &buttons)) }
+                @if self.ctx.may_write() { (self.ctx.form(PAGE).wrap("buttons", &buttons)) }
             }
         }
     }
 
-    fn render_dialog(&self, language: Language) -> Html {
-        let (editor, say) = (self.editor, |text| language.say(text));
+    fn render_dialog(&self) -> Html {
+        let (editor, say) = (self.editor, |text| self.ctx.say(text));
         let content = match self.dialog {
             Dialog::Closed => {
                 return editor.alert(say(msg::common_action_failed), &[], PAGE);
             }
-            Dialog::Tested { name, ref outcome } => return self.test_result(language, name, outcome),
+            Dialog::Tested { name, ref outcome } => return self.test_result(name, outcome),
             Dialog::Edit(stored) => {
-                let (table, name) = (table(language, stored), stored.map(|stored| stored.name.as_str()));
+                let (table, name) =
+                    (table(self.ctx.language, stored), stored.map(|stored| stored.name.as_str()));
                 html! {
                     h2 { (name.unwrap_or(say(msg::sink_new_event_sink))) }
                     (editor.not_saved(&table, &dialog_url("edit", name.unwrap_or_default())))
                     (editor.fields(&table))
-                    (dialog_buttons(language, "main", if name.is_some() { "save" } else { "create" }, say(msg::common_save), PAGE))
+                    (dialog_buttons(self.ctx.language, "main", if name.is_some() { "save" } else { "create" }, say(msg::common_save), PAGE))
                 }
             }
             Dialog::Remove(name) => html! {
-                h2 { (say!(language, common_remove_name, name)) }
+                h2 { (say!(self.ctx.language, common_remove_name, name)) }
                 p.soft { (say(msg::sink_waiting_events_will_not)) }
                 (hidden_input("name", name))
-                (dialog_buttons(language, "stop", "remove", say(msg::common_remove_label), PAGE))
+                (dialog_buttons(self.ctx.language, "stop", "remove", say(msg::common_remove_label), PAGE))
             },
         };
         editor.form(PAGE, "question card ask", &content)
     }
 
-    fn test_result(&self, language: Language, name: &str, outcome: &TestOutcome) -> Html {
+    fn test_result(&self, name: &str, outcome: &TestOutcome) -> Html {
         let node = self.node;
         let (tone, title, text) = match outcome {
             TestOutcome::Acknowledged => (
                 Tone::Success,
-                say!(language, sink_node_delivered_test_event, node, name),
-                language.say(msg::sink_type_sink_test),
+                say!(self.ctx.language, sink_node_delivered_test_event, node, name),
+                self.ctx.say(msg::sink_type_sink_test),
             ),
             TestOutcome::Unconfirmed { is_strict } => (
                 Tone::Info,
-                say!(language, sink_node_sent_test_event, node, name),
-                unconfirmed_advice(language, *is_strict),
+                say!(self.ctx.language, sink_node_sent_test_event, node, name),
+                unconfirmed_advice(self.ctx.language, *is_strict),
             ),
-            TestOutcome::Failed(error) => {
-                (Tone::Warn, say!(language, sink_node_failed_deliver_test, node, name), error.as_str())
-            }
+            TestOutcome::Failed(error) => (
+                Tone::Warn,
+                say!(self.ctx.language, sink_node_failed_deliver_test, node, name),
+                error.as_str(),
+            ),
         };
         Note { tone, title: &title, text, buttons: None }.inline()
     }

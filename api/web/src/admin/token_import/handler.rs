@@ -138,9 +138,9 @@ impl Upload {
             problem,
             preview,
             must_reselect_file: !call.page_request.is_fragment,
-            csrf: &ctx.csrf,
+            ctx,
         };
-        ctx.page_with_flash(call, title(ctx), &content.render(ctx.language))
+        ctx.page_with_flash(call, title(ctx), &content.render())
     }
 }
 

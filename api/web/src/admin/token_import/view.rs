@@ -11,6 +11,7 @@ use tessera_core::token::device::is_app;
 use tessera_texts::{Label, Language, msg, say};
 
 use super::problems::{line_errors, notes, table_fields};
+use crate::admin::context::AdminContext;
 use crate::components::form::{alert, cancel_button, dropdown, text};
 use crate::components::token::TokenTypeLabel;
 use crate::components::{Icon, Note, Tone, button, field, hidden_input};
@@ -46,8 +47,8 @@ pub(crate) struct Preview {
     pub(crate) fingerprint: String,
 }
 
-#[derive(Clone, Debug)]
 pub(crate) struct Import<'a> {
+    pub(crate) ctx: &'a AdminContext,
     /// The submitted options, which are shown again.
     pub(crate) params: &'a Params,
     /// Empty before an upload, or if the format was not recognized.
@@ -59,67 +60,66 @@ pub(crate) struct Import<'a> {
     pub(crate) preview: Option<&'a Preview>,
     /// Whether the user must select the file again, which is necessary when JavaScript is disabled.
     pub(crate) must_reselect_file: bool,
-    pub(crate) csrf: &'a str,
 }
 
 impl Import<'_> {
-    pub(crate) fn render(&self, language: Language) -> Html {
+    pub(crate) fn render(&self) -> Html {
         html! {
             div.work.person {
                 div.head {
-                    h1 { (language.say(msg::import_import_tokens)) }
-                    (cancel_button(language, "/manage/tokens"))
+                    h1 { (self.ctx.say(msg::import_import_tokens)) }
+                    (cancel_button(self.ctx.language, "/manage/tokens"))
                 }
-                (progress(language))
+                (progress(self.ctx.language))
                 form.import #import method="post" action="/manage/tokens/import" enctype="multipart/form-data" data-upload {
-                    (hidden_input("csrf_token", self.csrf))
-                    (drop_zone(language))
-                    (encryption_fields(language))
-                    div #preview { (self.result(language)) }
-                    (advanced_options(language))
+                    (hidden_input("csrf_token", &self.ctx.csrf))
+                    (drop_zone(self.ctx.language))
+                    (encryption_fields(self.ctx.language))
+                    div #preview { (self.result()) }
+                    (advanced_options(self.ctx.language))
                 }
                 p.soft.small {
-                    (language.say(msg::import_program_blank_yubikeys_or))
+                    (self.ctx.say(msg::import_program_blank_yubikeys_or))
                     code { "tessera token program-yubikeys" } ", " code { "tessera token program-etokens" }
                 }
             }
         }
     }
 
-    fn result(&self, language: Language) -> Html {
+    fn result(&self) -> Html {
         html! {
             (alert(self.problem))
             @if self.must_reselect_file && !self.file.is_empty() {
-                p { (language.say(msg::import_select_same_file_again)) }
+                p { (self.ctx.say(msg::import_select_same_file_again)) }
             }
-            @if let Some(preview) = self.preview { (self.summary(language, preview)) (notes(language, &preview.notes)) }
+            @if let Some(preview) = self.preview { (self.summary(preview)) (notes(self.ctx.language, &preview.notes)) }
             @if self.file.is_empty() {
-                button.button.main name="action" value="preview" { (language.say(msg::common_preview)) }
+                button.button.main name="action" value="preview" { (self.ctx.say(msg::common_preview)) }
             } @else {
-                (self.upload_option_fields(language))
+                (self.upload_option_fields())
             }
             @if let Some(preview) = self.preview {
-                (line_errors(language, &preview.line_errors, preview.notes.unlisted.total()))
-                (samples(language, &preview.sample))
+                (line_errors(self.ctx.language, &preview.line_errors, preview.notes.unlisted.total()))
+                (samples(self.ctx.language, &preview.sample))
             }
         }
     }
 
-    fn summary(&self, language: Language, preview: &Preview) -> Html {
+    fn summary(&self, preview: &Preview) -> Html {
         let Preview { created, replaced, unchanged, line_errors: errors, fingerprint, .. } = preview;
         let (to_import, skipped) =
             (created + replaced, to_u64(errors.len() + preview.notes.unlisted.total()));
         let parts = [
-            (*created, say!(language, import_count_new, count = *created)),
-            (*replaced, say!(language, import_count_existing_seed_or, count = *replaced)),
-            (*unchanged, say!(language, import_count_unchanged, count = *unchanged)),
-            (skipped, say!(language, import_count_invalid, count = skipped)),
+            (*created, say!(self.ctx.language, import_count_new, count = *created)),
+            (*replaced, say!(self.ctx.language, import_count_existing_seed_or, count = *replaced)),
+            (*unchanged, say!(self.ctx.language, import_count_unchanged, count = *unchanged)),
+            (skipped, say!(self.ctx.language, import_count_invalid, count = skipped)),
         ];
         let parts: Vec<String> =
             parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
         let total = to_import + unchanged + skipped;
-        let title = say!(language, import_count_tokens_in_file, count = total, file = self.file);
-        let verb = say!(language, import_import_these_count_tokens, count = to_import);
+        let title = say!(self.ctx.language, import_count_tokens_in_file, count = total, file = self.file);
+        let verb = say!(self.ctx.language, import_import_these_count_tokens, count = to_import);
         let tone = match (to_import + unchanged, skipped + replaced) {
             (0, _) => Tone::Error,
             (_, 0) => Tone::Success,
@@ -133,14 +133,14 @@ impl Import<'_> {
             .banner()
     }
 
-    fn upload_option_fields(&self, language: Language) -> Html {
+    fn upload_option_fields(&self) -> Html {
         let Self { format, realm, .. } = *self;
         let sent = |name| self.params.text(name).unwrap_or_default();
         let (columns, delimiter, update) = (sent("columns"), sent("delimiter"), sent("update"));
         let mut formats: Vec<(&str, &str)> =
-            FORMATS.iter().map(|(code, text)| (*code, language.say(*text))).collect();
+            FORMATS.iter().map(|(code, text)| (*code, self.ctx.say(*text))).collect();
         if format.is_empty() {
-            formats.insert(0, ("", language.say(msg::import_choose)));
+            formats.insert(0, ("", self.ctx.say(msg::import_choose)));
         }
         let realms: Vec<(&str, &str)> =
             self.realms.iter().map(|(code, name)| (code.as_str(), name.as_str())).collect();
@@ -151,39 +151,39 @@ impl Import<'_> {
                 matches!(problem, ImportProblem::OtherParameters(_) | ImportProblem::OtherSeed)
             });
         let states =
-            [("true", language.say(msg::common_enabled)), ("false", language.say(msg::common_disabled))];
+            [("true", self.ctx.say(msg::common_enabled)), ("false", self.ctx.say(msg::common_disabled))];
         html! {
             div.pair {
-                (field("type", language.say(msg::import_format), "", None, &dropdown("type", &formats, format)))
-                (field("realm", language.say(msg::common_realm), "", None, &dropdown("realm", &realms, realm)))
-                (field("enable", language.say(msg::import_initial_status), "", None, &dropdown("enable", &states, if sent("enable") == "false" { "false" } else { "true" })))
+                (field("type", self.ctx.say(msg::import_format), "", None, &dropdown("type", &formats, format)))
+                (field("realm", self.ctx.say(msg::common_realm), "", None, &dropdown("realm", &realms, realm)))
+                (field("enable", self.ctx.say(msg::import_initial_status), "", None, &dropdown("enable", &states, if sent("enable") == "false" { "false" } else { "true" })))
                 @if format == "google-authenticator" {
-                    (field("user", language.say(msg::import_owners_username), "", None, &text("user", "text", sent("user"))))
+                    (field("user", self.ctx.say(msg::import_owners_username), "", None, &text("user", "text", sent("user"))))
                 }
                 @if needs_table_options && Format::named(format).is_none_or(Format::is_table) {
-                    (table_fields(language, columns, delimiter))
+                    (table_fields(self.ctx.language, columns, delimiter))
                 }
                 @if format == "duo-csv" {
-                    @let unknown = ("", language.say(msg::import_not_specified));
-                    (field("tokentype", language.say(msg::common_token_type), "", None, &dropdown("tokentype", &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], sent("tokentype"))))
-                    (field("otplen", language.say(msg::import_digits), "", None, &dropdown("otplen", &[unknown, ("6", "6"), ("8", "8")], sent("otplen"))))
+                    @let unknown = ("", self.ctx.say(msg::import_not_specified));
+                    (field("tokentype", self.ctx.say(msg::common_token_type), "", None, &dropdown("tokentype", &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], sent("tokentype"))))
+                    (field("otplen", self.ctx.say(msg::import_digits), "", None, &dropdown("otplen", &[unknown, ("6", "6"), ("8", "8")], sent("otplen"))))
                 }
                 @if has_differences || update == "true" {
-                    (field("update", language.say(msg::import_existing_tokens_differ), "", None, &dropdown("update", &[
-                        ("false", language.say(msg::import_keep)),
-                        ("true", language.say(msg::import_replace_with_files_values)),
+                    (field("update", self.ctx.say(msg::import_existing_tokens_differ), "", None, &dropdown("update", &[
+                        ("false", self.ctx.say(msg::import_keep)),
+                        ("true", self.ctx.say(msg::import_replace_with_files_values)),
                     ], update)))
                 }
                 @if has_owners {
-                    (field("owners", language.say(msg::import_users_in_file), "", None, &dropdown("owners", &[
-                        ("as-written", language.say(msg::import_assign_tokens)),
-                        ("without-domain", language.say(msg::import_assign_tokens_ignoring_domain)),
-                        ("ignored", language.say(msg::import_ignore_users_and_pins)),
+                    (field("owners", self.ctx.say(msg::import_users_in_file), "", None, &dropdown("owners", &[
+                        ("as-written", self.ctx.say(msg::import_assign_tokens)),
+                        ("without-domain", self.ctx.say(msg::import_assign_tokens_ignoring_domain)),
+                        ("ignored", self.ctx.say(msg::import_ignore_users_and_pins)),
                     ], sent("owners"))))
                 }
             }
             @if self.must_reselect_file {
-                p { button.button name="action" value="preview" { (language.say(msg::common_refresh_preview)) } }
+                p { button.button name="action" value="preview" { (self.ctx.say(msg::common_refresh_preview)) } }
             }
         }
     }
@@ -366,9 +366,9 @@ mod tests {
             problem: None,
             preview: Some(preview),
             must_reselect_file: false,
-            csrf: "c",
+            ctx: &AdminContext::with_rights(language, &[]),
         };
-        import.render(language).into_string()
+        import.render().into_string()
     }
 
     #[test]

@@ -77,12 +77,12 @@ pub(crate) async fn test_code(call: &mut Call, serial: &str) -> Result<(), Failu
     Err(invalid(problem))
 }
 
-pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<bool, Failure> {
+pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<(), Failure> {
     let mut otp = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
     let (otp1, otp2) = (otp("otp1"), otp("otp2"));
-    call.run_as_action(
-        "admin/resync",
-        Resync { selection: Selection::serial(serial), otp1, otp2, challenges: None },
-    )
-    .await
+    let request = Resync { selection: Selection::serial(serial), otp1, otp2, challenges: None };
+    match call.run_as_action("admin/resync", request).await? {
+        true => Ok(()),
+        false => Err(invalid(call.page_request.language.say(msg::token_these_not_two_consecutive))),
+    }
 }

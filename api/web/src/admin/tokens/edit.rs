@@ -20,46 +20,43 @@ use tessera_core::decision::Refusal;
 use tessera_core::user::{Owner, RealmName};
 use tessera_texts::{Language, msg, text};
 
-use super::row::{Settings, settings};
+use super::row;
 use crate::admin::forms::{Control, Editor, Field, Group};
 use crate::components::hidden_input;
 use crate::local_time::utc_seconds;
 
 /// Returns the fields, with the main ones first. `realms` are those that the administrator can add.
-fn fields<'a>(language: Language, stored: &'a Settings, realms: &'a [String]) -> [Vec<Field<'a>>; 2] {
+fn fields<'a>(language: Language, token: &'a TokenRow, realms: &[&'a RealmName]) -> [Vec<Field<'a>>; 2] {
     let field =
         |name, label, control, value: &str| Field::new(name, language.say(label), control).value(value);
     let number = |name, label, value: &dyn ToString| field(name, label, Control::Number, &value.to_string());
-    let limit =
-        |name, label, value| number(name, label, value).help(language.say(msg::token_leave_empty_for_no));
-    let own = stored.realms.split(", ").filter(|realm| !realm.is_empty());
+    let limit = |name, label, key| {
+        number(name, label, &row::number(token, key).unwrap_or_default())
+            .help(language.say(msg::token_leave_empty_for_no))
+    };
+    let own = token.realms.iter().map(RealmName::as_str);
     let choices: BTreeMap<_, _> =
-        realms.iter().map(String::as_str).chain(own.clone()).map(|name| (name, name)).collect();
-    // `admin/set` can change a phone number, but not an email address.
-    let phone = stored.target.as_ref().filter(|(name, _)| name == "phone");
+        realms.iter().map(|realm| realm.as_str()).chain(own.clone()).map(|name| (name, name)).collect();
+    let checkboxes = Control::Checkboxes(Vec::from_iter(choices));
+    let [starts, ends] = row::validity(token);
     let main = [
-        Some(field("description", msg::common_description, Control::Text, &stored.description)),
-        Some(
-            Field::new(
-                "realms",
-                language.say(msg::common_realms),
-                Control::Checkboxes(Vec::from_iter(choices)),
-            )
-            .values(own),
-        ),
-        phone.map(|(_, number)| field("phone", msg::token_send_codes, Control::Text, number)),
-        Some(field("starts", msg::token_valid_from_utc, Control::DateTime, &stored.valid_from)),
-        Some(field("ends", msg::token_valid_until_utc, Control::DateTime, &stored.valid_until)),
+        Some(field("description", msg::common_description, Control::Text, &token.description)),
+        Some(Field::new("realms", language.say(msg::common_realms), checkboxes).values(own)),
+        // `admin/set` can change a phone number, but not an email address.
+        row::text(token, "phone").map(|number| field("phone", msg::token_send_codes, Control::Text, number)),
+        Some(field("starts", msg::token_valid_from_utc, Control::DateTime, &starts)),
+        Some(field("ends", msg::token_valid_until_utc, Control::DateTime, &ends)),
     ];
     let limits = [
-        number("maxfailcount", msg::common_maximum_failed_attempts, &stored.max_fail_count),
-        number("otplen", msg::common_code_length, &stored.digits),
-        number("counterwindow", msg::common_look_ahead_window, &stored.window),
-        number("syncwindow", msg::common_resync_window, &stored.sync_window),
-        limit("countauthmax", msg::token_maximum_logins, &stored.max_logins),
-        limit("countauthsuccessmax", msg::token_maximum_successful_logins, &stored.max_successes),
+        number("maxfailcount", msg::common_maximum_failed_attempts, &token.fail_count_max),
+        number("otplen", msg::common_code_length, &token.digits),
+        number("counterwindow", msg::common_look_ahead_window, &token.count_window),
+        number("syncwindow", msg::common_resync_window, &token.sync_window),
+        limit("countauthmax", msg::token_maximum_logins, "count_auth_max"),
+        limit("countauthsuccessmax", msg::token_maximum_successful_logins, "count_auth_success_max"),
     ];
-    let step = stored.step.as_ref().map(|step| number("timestep", msg::common_time_step_seconds, step));
+    let step =
+        row::number(token, "timeStep").map(|step| number("timestep", msg::common_time_step_seconds, &step));
     [main.into_iter().flatten().collect(), limits.into_iter().chain(step).collect()]
 }
 
@@ -68,8 +65,14 @@ fn shown_name(field: &Field<'_>) -> String {
 }
 
 /// Renders the refusal, if any, and the fields. `url` opens the form anew.
-pub(super) fn render(call: &Call, editor: &Editor, stored: &Settings, realms: &[String], url: &str) -> Html {
-    let [main, limits] = fields(editor.language, stored, realms);
+pub(super) fn render(
+    call: &Call,
+    editor: &Editor,
+    token: &TokenRow,
+    realms: &[&RealmName],
+    url: &str,
+) -> Html {
+    let [main, limits] = fields(editor.language, token, realms);
     let shown = html! {
         @for field in main.iter().chain(&limits) {
             @let sent = call.params.text(&shown_name(field)).filter(|_| call.page_request.is_post);
@@ -84,9 +87,9 @@ pub(super) fn render(call: &Call, editor: &Editor, stored: &Settings, realms: &[
 }
 
 /// Returns the new value of each edited field.
-fn edits<'a>(call: &Call, stored: &'a Settings) -> Result<BTreeMap<&'a str, String>, Refusal> {
+fn edits<'a>(call: &Call, token: &'a TokenRow) -> Result<BTreeMap<&'a str, String>, Refusal> {
     let mut edits = BTreeMap::new();
-    for field in fields(Language::default(), stored, &[]).into_iter().flatten() {
+    for field in fields(Language::default(), token, &[]).into_iter().flatten() {
         let Some(shown) = call.params.text(&shown_name(&field)) else { continue };
         let mut typed = call.params.list(field.name);
         typed.sort_unstable();
@@ -118,9 +121,9 @@ fn edits<'a>(call: &Call, stored: &'a Settings) -> Result<BTreeMap<&'a str, Stri
 
 /// Checks all input before it saves any, because the properties, limits and realms each take a request.
 pub(super) async fn save(call: &Call, token: &TokenRow) -> Result<(), Failure> {
-    let (serial, stored) = (token.serial.as_str(), &settings(token));
-    let mut edits = edits(call, stored)?;
-    reject_unusable_limits(&edits, stored)?;
+    let serial = token.serial.as_str();
+    let mut edits = edits(call, token)?;
+    reject_unusable_limits(&edits, token)?;
     let (realms, limits) = (edits.remove("realms"), take_limits(&mut edits)?);
     if let Some((realms, owner)) = realms.as_ref().zip(token.owner.as_ref()) {
         check_realms(&call.shared.node.configuration(), realms, owner)?;
@@ -152,13 +155,13 @@ fn check_realms(configuration: &Configuration, realms: &str, owner: &Owner) -> R
 }
 
 /// Rejects limits that no login can meet. The API accepts them, as LinOTP's does.
-fn reject_unusable_limits(edits: &BTreeMap<&str, String>, stored: &Settings) -> Result<(), Refusal> {
+fn reject_unusable_limits(edits: &BTreeMap<&str, String>, token: &TokenRow) -> Result<(), Refusal> {
     if edits.get("maxfailcount").is_some_and(|text| text.parse() == Ok(0)) {
         return Err(Refusal::Invalid(text!(token_maximum_0_failed_attempts)));
     }
-    let [start, end] = [("starts", &stored.valid_from), ("ends", &stored.valid_until)]
-        .map(|(name, stored)| utc_seconds(edits.get(name).unwrap_or(stored)));
-    if start.zip(end).is_some_and(|(start, end)| end <= start) {
+    let [start, end] = row::validity(token);
+    let time = |name, stored| utc_seconds(edits.get(name).unwrap_or(stored));
+    if time("starts", &start).zip(time("ends", &end)).is_some_and(|(start, end)| end <= start) {
         return Err(Refusal::Invalid(text!(token_validity_must_start_before)));
     }
     Ok(())

@@ -1,26 +1,21 @@
 //! `/manage/tokens`: the token list and detail pane.
 
-use std::time::Duration;
-
-use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::admins::audit_access::VisibleTokenRows;
-use tessera_core::decide::rights::IsProtected;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decide::users::search::UserSearchHit;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
-use tessera_core::settings::LastAccess;
-use tessera_core::user::RealmName;
 use tessera_texts::msg;
 
-use super::detail::{Dialog, TokenDetail};
+use super::detail::TokenDetail;
+use super::permissions::TokenPermissions;
 use super::row::{self, user_url};
 use super::search::Search;
-use super::view::{TokenPermissions, TokensPage, list_query};
+use super::view::{ROWS_PER_PAGE, TokensPage, list_query};
 use super::{actions, bulk, edit, lost, shown_owners};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
@@ -28,12 +23,9 @@ use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
 use crate::components::form::{problem_text, refusal_of, url_encode};
 use crate::components::item_url::item_name;
-use crate::components::pager::{Pager, page_number};
-use crate::components::token::{TokenTypeLabel, token_url};
+use crate::components::pager::page_number;
+use crate::components::token::token_url;
 use crate::layout::Section;
-
-const ROWS_PER_PAGE: u64 = 15;
-const PROTECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if let Some(action) = call.params.get_owned("action") {
@@ -44,7 +36,8 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if let Some(address) = search.single_match_url(&call) {
         return Ok(see_other(&address));
     }
-    Ok(search.page(&call, &ctx, None, ""))
+    let page = TokensPage { ctx: &ctx, search: &search, open_serial: "" };
+    Ok(ctx.page_with_flash(&call, ctx.say(msg::common_tokens), &page.render(None)))
 }
 
 /// `ANY /manage/tokens/{serial}`.
@@ -60,9 +53,7 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     };
     match run_action(&mut call, &serial, &action, &back).await {
         Ok(reply) => Ok(reply),
-        Err(failure) => {
-            render_page(&call, &serial, &back, Some((Dialog::parse(&action), refusal_of(failure)?))).await
-        }
+        Err(failure) => render_page(&call, &serial, &back, Some(refusal_of(failure)?)).await,
     }
 }
 
@@ -74,13 +65,7 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
         "pin" => actions::set_pin(call, serial).await?,
         "no-pin" => actions::store_pin(call, serial, SecretText::default()).await?,
         "assign" => actions::assign(call, serial).await?,
-        "resync" => {
-            if !actions::resync(call, serial).await? {
-                return Err(actions::invalid(
-                    call.page_request.language.say(msg::token_these_not_two_consecutive),
-                ));
-            }
-        }
+        "resync" => actions::resync(call, serial).await?,
         "try" => actions::test_code(call, serial).await?,
         // The button may be on a page from before the loss.
         "enable" if token(call, serial).await.is_ok_and(|token| token.is_lost()) => {
@@ -108,7 +93,7 @@ async fn render_page(
     call: &Call,
     serial: &str,
     back: &str,
-    problem: Option<(Dialog, Refusal)>,
+    refusal: Option<Refusal>,
 ) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let (token, found) = tokio::try_join!(
@@ -117,47 +102,30 @@ async fn render_page(
     )?;
     let visible = call.run_as_action("admin/show", VisibleTokenRows(token.serial.clone())).await?;
     let events = recent_events::newest_events(call, &ctx, visible, None).await;
-    let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
-    let (mut editor, settings) = (Editor::open(call), row::settings(&token));
-    let (dialog, problem) = match problem {
-        Some((Dialog::Edit, refusal)) => {
-            editor.refusal = Some(refusal);
-            (Dialog::Edit, None)
-        }
-        Some((dialog, refusal)) => (dialog, Some(problem_text(ctx.language, &refusal))),
-        None => (call.params.text("ask").map(Dialog::parse).unwrap_or_default(), None),
-    };
+    let action = call.params.text(if refusal.is_some() { "action" } else { "ask" }).unwrap_or_default();
+    let (mut editor, mut problem) = (Editor::open(call), None);
+    match refusal {
+        Some(refusal) if action == "edit" => editor.refusal = Some(refusal),
+        refusal => problem = refusal.map(|refusal| problem_text(ctx.language, &refusal)),
+    }
+    let edit_url = format!("{}?ask=edit&back={}", token_url(serial), url_encode(back));
     let pane = TokenDetail {
-        serial: token.serial.as_str(),
+        ctx: &ctx,
+        token: &token,
         owner: row::owner(ctx.language, &token).as_ref(),
         shown_owner: &shown_owners::input(call, &[serial]),
-        kind: TokenTypeLabel::of(&token),
-        state: token.state,
-        active: token.active,
-        locked_until: token.locked_until.map(|until| ctx.timestamp(call, until)),
-        fail_count: token.fail_count,
-        created: ctx.timestamp(call, token.created_at),
         events: &events,
-        settings: &settings,
-        edit_fields: &edit::render(
-            call,
-            &editor,
-            &settings,
-            &realms,
-            &format!("{}?ask=edit&back={}", token_url(serial), url_encode(back)),
-        ),
-        dialog,
+        action,
+        edit_fields: &edit::render(call, &editor, &token, &Vec::from_iter(ctx.realms()), &edit_url),
         problem: problem.as_deref(),
-        realms: &realms,
-        permissions: permissions_on(call, &ctx, &token.realms, std::slice::from_ref(&token)).await,
-        undo_days: call.shared.node.configuration().settings.undo_days(),
+        permissions: TokenPermissions::load(call, &ctx, &token.realms, std::slice::from_ref(&token)).await,
         return_url: back,
         list_query: &list_query(&found.query, found.filter, found.page.page),
         new_owner: (call.params.text("user").unwrap_or_default(), &suggested_realm(call, &token)),
-        csrf: &ctx.csrf,
     }
-    .pane(ctx.language);
-    Ok(found.page(call, &ctx, Some(&pane), serial))
+    .pane();
+    let page = TokensPage { ctx: &ctx, search: &found, open_serial: serial };
+    Ok(ctx.page_with_flash(call, serial, &page.render(Some(&pane))))
 }
 
 /// Returns the realm in which the form for assigning starts: the submitted one, the token's or the default realm.
@@ -165,45 +133,6 @@ fn suggested_realm(call: &Call, token: &TokenRow) -> String {
     let known =
         token.realms.first().cloned().or_else(|| call.shared.node.configuration().settings.default_realm());
     call.params.get_owned("realm").or(known.map(|realm| realm.to_string())).unwrap_or_default()
-}
-
-/// Returns the administrator's permissions on these tokens of one owner.
-pub(crate) async fn permissions_on(
-    call: &Call,
-    ctx: &AdminContext,
-    realms: &[RealmName],
-    tokens: &[TokenRow],
-) -> TokenPermissions {
-    let request = IsProtected(tokens.iter().filter_map(|token| token.owner.clone()).collect());
-    // If the administrators' directory cannot tell, the buttons stay, and each action decides for itself.
-    match tokio::time::timeout(PROTECTION_TIMEOUT, call.run_as_action("admin/show", request)).await {
-        Ok(Ok(true)) => TokenPermissions { is_protected: true, ..TokenPermissions::default() },
-        Ok(Ok(false) | Err(_)) | Err(_) => token_permissions(ctx, Some(realms)),
-    }
-}
-
-/// Returns the administrator's token permissions in `realms`, or in any realm if `None`.
-fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPermissions {
-    let has = |action: &str| {
-        let right = format!("admin/{action}");
-        realms.map_or_else(|| ctx.has_right(&right), |realms| ctx.rights.has_right_in_realms(&right, realms))
-    };
-    TokenPermissions {
-        enroll: ctx.may_enroll(),
-        import: ctx.has_right("admin/import"),
-        may_reset: has("reset"),
-        enable: has("enable"),
-        disable: has("disable"),
-        unassign: has("unassign"),
-        remove: has("remove"),
-        edit: has("set"),
-        set_pin: ctx.uses_token_pins && has("setOTPPIN"),
-        try_code: has("getserial"),
-        resync: has("resync"),
-        report_lost: has("losttoken"),
-        assign: has("assign"),
-        is_protected: false,
-    }
 }
 
 impl Search {
@@ -239,34 +168,4 @@ impl Search {
             _ => None,
         }
     }
-
-    fn page(&self, call: &Call, ctx: &AdminContext, pane: Option<&Html>, open: &str) -> Reply {
-        let language = ctx.language;
-        let content = TokensPage {
-            query: &self.query,
-            filter: self.filter,
-            counts: self.page.counts,
-            users: &self.users.users,
-            unreachable_resolvers: &self.users.unavailable_resolvers,
-            users_pending: self.users_pending,
-            otp_problem: self.otp_refusal.as_ref().map(ToString::to_string),
-            rows: &self.page.rows,
-            localize: &|at| ctx.timestamp(call, at),
-            pager: Pager { page: self.page.page, size: ROWS_PER_PAGE, total: self.page.tokens },
-            open_serial: open,
-            records_last_login: call.shared.node.configuration().settings.last_access() != LastAccess::Off,
-            needs_resolver: needs_resolver(ctx),
-            may_review_leavers: ctx.has_right("system/read")
-                && ctx.rights.permissions_in_all_realms.contains("admin/show"),
-            permissions: token_permissions(ctx, None),
-            csrf: &ctx.csrf,
-        };
-        let title = if open.is_empty() { language.say(msg::common_tokens) } else { open };
-        ctx.page_with_flash(call, title, &content.render(language, pane))
-    }
-}
-
-/// Returns true if there are no user realms yet and the administrator may add a resolver.
-pub(crate) fn needs_resolver(ctx: &AdminContext) -> bool {
-    ctx.realms().next().is_none() && ctx.has_right("system/write")
 }

@@ -2,78 +2,25 @@
 
 use maud::{Html, html};
 use tessera_core::decide::tokens::show::TokenRow;
-use tessera_core::decide::tokens::state::{StateCounts, TokenState};
-use tessera_core::decide::users::search::UserSearchHit;
-use tessera_core::time::UnixMillis;
+use tessera_core::decide::tokens::state::TokenState;
+use tessera_core::decide::users::search::UserSearchResult;
 use tessera_texts::{Language, msg, say};
 
 use super::row::{entry_name, owner, user_url};
+use super::search::Search;
+use crate::admin::context::AdminContext;
 use crate::components::pager::Pager;
 use crate::components::token::{TokenTypeLabel, state_badge, state_label, token_url};
-use crate::components::{Icon, Timestamp, button, form, hidden_input};
+use crate::components::{Icon, button, form, hidden_input};
 
+pub(super) const ROWS_PER_PAGE: u64 = 15;
 const MAX_LISTED_USERS: usize = 5;
 
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct TokenPermissions {
-    pub(crate) enroll: bool,
-    pub(crate) import: bool,
-    pub(crate) may_reset: bool,
-    pub(crate) enable: bool,
-    pub(crate) disable: bool,
-    pub(crate) unassign: bool,
-    pub(crate) remove: bool,
-    pub(crate) edit: bool,
-    pub(crate) set_pin: bool,
-    pub(crate) try_code: bool,
-    pub(crate) resync: bool,
-    pub(crate) report_lost: bool,
-    pub(crate) assign: bool,
-    /// Whether the owner is an administrator with more permissions, which rules out all others.
-    pub(crate) is_protected: bool,
-}
-
-impl TokenPermissions {
-    pub(crate) fn remark(self, language: Language) -> Html {
-        html! {
-            @if self.is_protected {
-                p.soft { (language.say(msg::token_administrator_permissions_lack_so)) }
-            }
-        }
-    }
-}
-
-pub(crate) struct TokensPage<'a> {
-    pub(crate) query: &'a str,
-    pub(crate) filter: Option<TokenState>,
-    pub(crate) counts: StateCounts,
-    pub(crate) users: &'a [UserSearchHit],
-    /// Resolvers that did not respond to the search.
-    pub(crate) unreachable_resolvers: &'a [String],
-    /// Whether resolver results are still outstanding.
-    pub(crate) users_pending: bool,
-    /// Why the search by code has no answer.
-    pub(crate) otp_problem: Option<String>,
-    pub(crate) rows: &'a [TokenRow],
-    pub(crate) localize: &'a dyn Fn(UnixMillis) -> Timestamp,
-    pub(crate) pager: Pager,
+pub(super) struct TokensPage<'a> {
+    pub(super) ctx: &'a AdminContext,
+    pub(super) search: &'a Search,
     /// Serial of the token shown in the detail pane.
-    pub(crate) open_serial: &'a str,
-    pub(crate) records_last_login: bool,
-    pub(crate) needs_resolver: bool,
-    pub(crate) may_review_leavers: bool,
-    pub(crate) permissions: TokenPermissions,
-    pub(crate) csrf: &'a str,
-}
-
-pub(crate) fn unreachable_note(language: Language, resolvers: &[String]) -> Html {
-    html! {
-        @for resolver in resolvers {
-            p.soft.small {
-                (say!(language, token_resolver_resolver_unreachable_so, resolver))
-            }
-        }
-    }
+    pub(super) open_serial: &'a str,
 }
 
 pub(crate) fn add_resolver_prompt(language: Language) -> Html {
@@ -91,47 +38,47 @@ pub(super) fn list_query(query: &str, filter: Option<TokenState>, page: u64) -> 
 
 impl TokensPage<'_> {
     fn url(&self, filter: Option<TokenState>) -> String {
-        format!("/manage/tokens?{}", list_query(self.query, filter, 1))
+        format!("/manage/tokens?{}", list_query(&self.search.query, filter, 1))
     }
 
-    pub(crate) fn render(&self, language: Language, pane: Option<&Html>) -> Html {
+    pub(crate) fn render(&self, pane: Option<&Html>) -> Html {
         html! {
             div.with-pane {
                 div.work {
                     div.head {
-                        h1 { (language.say(msg::common_tokens)) }
+                        h1 { (self.ctx.say(msg::common_tokens)) }
                         div.buttons {
-                            (button("", "/manage/undo", None, language.say(msg::common_recent_changes)))
-                            @if self.permissions.import {
-                                (button("", "/manage/tokens/import", Some(Icon::Import), language.say(msg::common_import)))
+                            (button("", "/manage/undo", None, self.ctx.say(msg::common_recent_changes)))
+                            @if self.ctx.has_right("admin/import") {
+                                (button("", "/manage/tokens/import", Some(Icon::Import), self.ctx.say(msg::common_import)))
                             }
-                            @if self.permissions.enroll {
-                                (button(if self.needs_resolver { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), language.say(msg::common_new_token)))
+                            @if self.ctx.may_enroll() {
+                                (button(if self.ctx.needs_resolver() { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), self.ctx.say(msg::common_new_token)))
                             }
                         }
                     }
-                    (search(language, "/manage/tokens", (self.query, pane.is_none()), language.say(msg::common_name_serial_or_current)))
+                    (search(self.ctx.language, "/manage/tokens", (&self.search.query, pane.is_none()), self.ctx.say(msg::common_name_serial_or_current)))
                     div #found {
-                        (self.filter_chips(language))
-                        (self.user_list(language))
-                        (self.list(language))
+                        (self.filter_chips())
+                        (self.user_list())
+                        (self.list())
                     }
                 }
                 @if let Some(pane) = pane { (pane) }
-                (self.bulk_actions(language))
+                (self.bulk_actions())
             }
         }
     }
 
-    fn filter_chips(&self, language: Language) -> Html {
+    fn filter_chips(&self) -> Html {
         html! {
-            nav.chips aria-label=(language.say(msg::common_filter)) {
+            nav.chips aria-label=(self.ctx.say(msg::common_filter)) {
                 @for filter in [None].into_iter().chain(TokenState::COUNTED.map(Some)) {
-                    @let (count, current) = (self.counts.get(filter), filter == self.filter);
+                    @let (count, current) = (self.search.page.counts.get(filter), filter == self.search.filter);
                     // The count of ready tokens includes those whose owners have left unnoticed.
                     @if current || filter.is_none() || (count > 0 && filter != Some(TokenState::Ready)) {
                         a.chip href=(self.url(filter)) aria-current=[current.then_some("true")] data-part="found" {
-                            (filter.map_or(language.say(msg::common_all), |state| state_label(language, state).1)) " " span { (language.number(count)) }
+                            (filter.map_or(self.ctx.say(msg::common_all), |state| state_label(self.ctx.language, state).1)) " " span { (self.ctx.language.number(count)) }
                         }
                     }
                 }
@@ -139,175 +86,178 @@ impl TokensPage<'_> {
         }
     }
 
-    fn user_list(&self, language: Language) -> Html {
+    fn user_list(&self) -> Html {
+        let UserSearchResult { users, unavailable_resolvers, .. } = &self.search.users;
         html! {
-            @if !self.users.is_empty() {
-                ul.people aria-label=(language.say(msg::common_users)) {
-                    @for user in self.users.iter().take(MAX_LISTED_USERS) {
+            @if !users.is_empty() {
+                ul.people aria-label=(self.ctx.say(msg::common_users)) {
+                    @for user in users.iter().take(MAX_LISTED_USERS) {
                         li { a href=(user_url(user.realm.as_str(), &user.entry.login)) {
                             (Icon::People) b { (entry_name(&user.entry)) } " " span.soft { (user.entry.login) "@" (user.realm) }
                         } }
                     }
                 }
             }
-            @if let Some(problem) = &self.otp_problem {
-                p.soft.small { (say!(language, token_search_by_code_failed, problem)) }
+            @if let Some(problem) = self.search.otp_refusal.as_ref().map(ToString::to_string) {
+                p.soft.small { (say!(self.ctx.language, token_search_by_code_failed, problem)) }
             }
-            @if self.users_pending {
+            @if self.search.users_pending {
                 p.soft.small {
-                    a data-late data-part="found" href={ (self.url(self.filter)) "&wait=true" } {
-                        (language.say(msg::token_still_searching_resolvers))
+                    a data-late data-part="found" href={ (self.url(self.search.filter)) "&wait=true" } {
+                        (self.ctx.say(msg::token_still_searching_resolvers))
                     }
                 }
             }
-            (unreachable_note(language, self.unreachable_resolvers))
+            @for resolver in unavailable_resolvers {
+                p.soft.small { (say!(self.ctx.language, token_resolver_resolver_unreachable_so, resolver)) }
+            }
         }
     }
 
-    fn list(&self, language: Language) -> Html {
+    fn list(&self) -> Html {
+        let pager =
+            Pager { page: self.search.page.page, size: ROWS_PER_PAGE, total: self.search.page.tokens };
         html! {
             form.list #list method="post" action="/manage/tokens" {
-                (hidden_input("csrf_token", self.csrf))
-                (hidden_input("back", &self.url(self.filter)))
-                (hidden_input("q", self.query))
-                (hidden_input("show", self.filter.map_or("", TokenState::name)))
-                @if self.rows.is_empty() { (self.empty_state(language)) } @else { (self.table(language)) }
+                (hidden_input("csrf_token", &self.ctx.csrf))
+                (hidden_input("back", &self.url(self.search.filter)))
+                (hidden_input("q", &self.search.query))
+                (hidden_input("show", self.search.filter.map_or("", TokenState::name)))
+                @if self.search.page.rows.is_empty() { (self.empty_state()) } @else { (self.table()) }
                 footer.under.soft.small {
-                    (self.pager.links(language, &format!("{}&page=", self.url(self.filter))))
-                    @if !self.rows.is_empty() {
+                    (pager.links(self.ctx.language, &format!("{}&page=", self.url(self.search.filter))))
+                    @if !self.search.page.rows.is_empty() {
                         span.keys {
-                            kbd { "↑" } " " kbd { "↓" } (language.say(msg::token_move))
-                            kbd { "x" } (language.say(msg::token_select))
-                            kbd { "↵" } (language.say(msg::token_open))
-                            button.plain type="button" popovertarget="shortcuts" { kbd { "?" } (language.say(msg::token_shortcuts)) }
+                            kbd { "↑" } " " kbd { "↓" } (self.ctx.say(msg::token_move))
+                            kbd { "x" } (self.ctx.say(msg::token_select))
+                            kbd { "↵" } (self.ctx.say(msg::token_open))
+                            button.plain type="button" popovertarget="shortcuts" { kbd { "?" } (self.ctx.say(msg::token_shortcuts)) }
                         }
                     }
                 }
-                (self.leaver_links(language))
-                (self.last_login_hint(language))
+                @if !self.search.page.rows.is_empty() { (self.links()) }
             }
         }
     }
 
-    fn leaver_links(&self, language: Language) -> Html {
+    fn links(&self) -> Html {
+        let ctx = self.ctx;
+        let may_review_leavers =
+            ctx.has_right("system/read") && ctx.rights.permissions_in_all_realms.contains("admin/show");
         html! {
-            @if !self.rows.is_empty() {
+            p.soft.small {
+                a href="/manage/tokens?q=/:orphaned:/" { (ctx.say(msg::token_find_orphaned_tokens)) }
+                " · " a href="/manage/tokens?q=/:suspended:/" { (ctx.say(msg::token_find_suspended_tokens)) }
+                @if ctx.records_last_login {
+                    " · "
+                    a href="/manage/tokens?q=/:unused+180d:/" { (ctx.say(msg::token_find_unused_tokens)) }
+                }
+                @if may_review_leavers { " · " a href="/manage/leavers" { (ctx.say(msg::token_review_leavers)) } }
+            }
+            // Explains why the "Last login" column is missing.
+            @if !ctx.records_last_login {
                 p.soft.small {
-                    a href="/manage/tokens?q=/:orphaned:/" { (language.say(msg::token_find_orphaned_tokens)) }
-                    " · " a href="/manage/tokens?q=/:suspended:/" { (language.say(msg::token_find_suspended_tokens)) }
-                    @if self.records_last_login {
-                        " · "
-                        a href="/manage/tokens?q=/:unused+180d:/" { (language.say(msg::token_find_unused_tokens)) }
-                    }
-                    @if self.may_review_leavers { " · " a href="/manage/leavers" { (language.say(msg::token_review_leavers)) } }
+                    (ctx.say(msg::common_last_login_times_not))
+                    a href="/manage/settings?q=token.last_access" { (ctx.say(msg::common_change_setting)) }
                 }
             }
         }
     }
 
-    /// Explains why the "Last login" column is missing.
-    fn last_login_hint(&self, language: Language) -> Html {
-        html! {
-            @if !self.records_last_login && !self.rows.is_empty() {
-                p.soft.small {
-                    (language.say(msg::common_last_login_times_not))
-                    a href="/manage/settings?q=token.last_access" { (language.say(msg::common_change_setting)) }
-                }
-            }
-        }
-    }
-
-    fn empty_state(&self, language: Language) -> Html {
+    fn empty_state(&self) -> Html {
         html! {
             div.empty {
-                @if self.query.is_empty() && self.filter.is_none() {
-                    h2 { (language.say(msg::token_no_tokens_yet)) }
-                    @if self.needs_resolver { (add_resolver_prompt(language)) }
+                @if self.search.query.is_empty() && self.search.filter.is_none() {
+                    h2 { (self.ctx.say(msg::token_no_tokens_yet)) }
+                    @if self.ctx.needs_resolver() { (add_resolver_prompt(self.ctx.language)) }
                     @else {
-                        p.soft { (language.say(msg::token_import_vendors_token_file)) }
+                        p.soft { (self.ctx.say(msg::token_import_vendors_token_file)) }
                     }
                     p.soft {
-                        (language.say(msg::token_coming_from_linotp_privacyidea))
+                        (self.ctx.say(msg::token_coming_from_linotp_privacyidea))
                         code { "tessera migrate" }
-                        (language.say(msg::token_guide_in))
+                        (self.ctx.say(msg::token_guide_in))
                         code { "docs/get-started/migrate.md" } "."
                     }
                 } @else {
-                    h2 { (language.say(msg::token_no_matching_tokens)) }
-                    @if !self.query.is_empty() {
-                        p.soft { (language.say(msg::token_search_covers_serials_descriptions)) }
+                    h2 { (self.ctx.say(msg::token_no_matching_tokens)) }
+                    @if !self.search.query.is_empty() {
+                        p.soft { (self.ctx.say(msg::token_search_covers_serials_descriptions)) }
                     }
                 }
             }
         }
     }
 
-    fn table(&self, language: Language) -> Html {
+    fn table(&self) -> Html {
         html! {
             table.table.tokens {
-                caption.hidden { (language.say(msg::token_tokens_locked_ones_first)) }
+                caption.hidden { (self.ctx.say(msg::token_tokens_locked_ones_first)) }
                 thead {
                     tr {
-                        th { span.check { input type="checkbox" data-all aria-label=(language.say(msg::token_select_all_on_page)); } }
-                        th { (language.say(msg::token_owner)) }
-                        th { (language.say(msg::common_token)) }
-                        th.serial { (language.say(msg::common_serial)) }
-                        th { (language.say(msg::common_status)) }
-                        @if self.records_last_login { th.end.when { (language.say(msg::common_last_login)) } }
+                        th { span.check { input type="checkbox" data-all aria-label=(self.ctx.say(msg::token_select_all_on_page)); } }
+                        th { (self.ctx.say(msg::token_owner)) }
+                        th { (self.ctx.say(msg::common_token)) }
+                        th.serial { (self.ctx.say(msg::common_serial)) }
+                        th { (self.ctx.say(msg::common_status)) }
+                        @if self.ctx.records_last_login { th.end.when { (self.ctx.say(msg::common_last_login)) } }
                     }
                 }
-                tbody { @for row in self.rows { (self.row(language, row)) } }
+                tbody { @for row in &self.search.page.rows { (self.row(row)) } }
             }
         }
     }
 
-    fn row(&self, language: Language, row: &TokenRow) -> Html {
-        let (serial, owner) = (row.serial.as_str(), owner(language, row));
+    fn row(&self, row: &TokenRow) -> Html {
+        let (serial, owner) = (row.serial.as_str(), owner(self.ctx.language, row));
         let mut address = token_url(serial);
-        if !self.query.is_empty() || self.filter.is_some() || self.pager.page > 1 {
-            address = format!("{address}?{}", list_query(self.query, self.filter, self.pager.page));
+        if !self.search.query.is_empty() || self.search.filter.is_some() || self.search.page.page > 1 {
+            address = format!(
+                "{address}?{}",
+                list_query(&self.search.query, self.search.filter, self.search.page.page)
+            );
         }
-        let select = say!(language, token_select_serial, serial);
+        let select = say!(self.ctx.language, token_select_serial, serial);
         let (name, realm) = match &owner {
             Some(owner) => (owner.name.as_str(), owner.realm.as_str()),
-            None => (language.say(msg::token_no_owner), ""),
+            None => (self.ctx.say(msg::token_no_owner), ""),
         };
         html! {
             tr aria-selected=[(serial == self.open_serial).then_some("true")] {
                 td { label.check { input type="checkbox" name="serial[]" value=(serial) aria-label=(select); } }
                 td.who { a.whole href=(address) { (name) } " " span.soft { (realm) } }
-                td.what { (TokenTypeLabel::of(row).render(language)) }
+                td.what { (TokenTypeLabel::of(row).render(self.ctx.language)) }
                 td.serial.soft { (serial) }
-                td.how { (state_badge(language, row.state)) }
-                @if self.records_last_login {
-                    td.end.soft.when { @if let Some(last) = row.last_success_at { ((self.localize)(last).render_short(language)) } @else { "–" } }
+                td.how { (state_badge(self.ctx.language, row.state)) }
+                @if self.ctx.records_last_login {
+                    td.end.soft.when { @if let Some(last) = row.last_success_at { (self.ctx.local_time(last).render_short(self.ctx.language)) } @else { "–" } }
                 }
             }
         }
     }
 
     /// Renders the bulk actions, which appear once a token is selected.
-    fn bulk_actions(&self, language: Language) -> Html {
-        let action_button = |allowed: bool, action: &str, text: &str| {
-            html! { @if allowed { button.button form="list" name="action" value=(action) { (text) } } }
+    fn bulk_actions(&self) -> Html {
+        let action_button = |right, action: &str, text| {
+            html! { @if self.ctx.has_right(right) { button.button form="list" name="action" value=(action) { (self.ctx.say(text)) } } }
         };
-        let TokenPermissions { may_reset: reset, enable, disable, unassign, remove, .. } = self.permissions;
+        let count = self.search.page.tokens;
         html! {
-            aside.pane.selected aria-label=(language.say(msg::token_selected_tokens)) {
-                header.title { h2 { span data-count {} (language.say(msg::token_selected)) } }
-                @if self.pager.total > self.pager.size {
+            aside.pane.selected aria-label=(self.ctx.say(msg::token_selected_tokens)) {
+                header.title { h2 { span data-count {} (self.ctx.say(msg::token_selected)) } }
+                @if count > ROWS_PER_PAGE {
                     label.tick {
                         input type="checkbox" name="all" value="true" form="list";
-                        (say!(language, token_all_count_matching_tokens, count = self.pager.total))
+                        (say!(self.ctx.language, token_all_count_matching_tokens, count))
                     }
                 }
                 div.stack {
-                    (action_button(reset, "unlock", language.say(msg::common_unlock)))
-                    (action_button(disable, "ask-disable", language.say(msg::common_disable_dialog)))
-                    (action_button(enable, "ask-enable", language.say(msg::common_enable_dialog)))
-                    (action_button(unassign, "ask-unassign", language.say(msg::token_unassign_dialog)))
+                    (action_button("admin/reset", "unlock", msg::common_unlock))
+                    (action_button("admin/disable", "ask-disable", msg::common_disable_dialog))
+                    (action_button("admin/enable", "ask-enable", msg::common_enable_dialog))
+                    (action_button("admin/unassign", "ask-unassign", msg::token_unassign_dialog))
                 }
-                @if remove { div { button.button.stop form="list" name="action" value="ask-remove" { (language.say(msg::common_delete_dialog)) } } }
+                @if self.ctx.has_right("admin/remove") { div { button.button.stop form="list" name="action" value="ask-remove" { (self.ctx.say(msg::common_delete_dialog)) } } }
             }
         }
     }

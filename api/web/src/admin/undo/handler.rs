@@ -19,7 +19,7 @@ use tessera_texts::{msg, text};
 use tracing::Instrument as _;
 
 use super::list::{ListPage, title};
-use super::review::{PreviewPage, Report, purge_dialog};
+use super::review::{Report, preview, purge_dialog};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::layout::Section;
@@ -44,14 +44,8 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let filter = read_filter(&call.params)?;
     let request = ListOperations { filter: filter.clone(), limit: LISTED_OPERATIONS_MAX };
     let list = call.run_as_action(LIST_ACTION, request).await?;
-    let rights = ["admin/remove", "admin/disable", "admin/unassign", "admin/assign", "admin/manageToken"];
-    let page = ListPage {
-        filter: &filter,
-        list: &list,
-        may_undo: rights.into_iter().any(|right| ctx.has_right(right)),
-        may_purge: ctx.has_right("admin/remove"),
-    };
-    Ok(ctx.page_with_flash(&call, title(ctx.language), &page.render(ctx.language)))
+    let page = ListPage { ctx: &ctx, filter: &filter, list: &list };
+    Ok(ctx.page_with_flash(&call, title(ctx.language), &page.render()))
 }
 
 /// `ANY /manage/undo/review`.
@@ -76,8 +70,7 @@ pub(crate) async fn review(call: Call) -> Result<Reply, Failure> {
     }
     let request = RestoreTokens { filter: filter.clone(), after: None, dry_run: true };
     let batch = call.run_as_action(LIST_ACTION, request).await?;
-    let page = PreviewPage { filter: &filter, list: &list, batch: &batch, csrf: &ctx.csrf };
-    Ok(ctx.page(heading, &page.render(ctx.language, heading), None))
+    Ok(ctx.page(heading, &preview(&ctx, &filter, &list, &batch, heading), None))
 }
 
 async fn restore_all(call: Call, filter: UndoFilter) -> Result<Report, Failure> {

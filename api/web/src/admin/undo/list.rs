@@ -8,6 +8,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::user::Serial;
 use tessera_texts::{Language, msg, say};
 
+use crate::admin::context::AdminContext;
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{dropdown, text, url_encode};
 use crate::components::{Note, Tone, button, field};
@@ -67,75 +68,79 @@ pub(super) fn describe(language: Language, summary: &OperationSummary) -> Html {
 pub(super) struct ListPage<'a> {
     pub(super) filter: &'a UndoFilter,
     pub(super) list: &'a OperationList,
-    pub(super) may_undo: bool,
-    pub(super) may_purge: bool,
+    pub(super) ctx: &'a AdminContext,
 }
 
 impl ListPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Html {
+    pub(super) fn render(&self) -> Html {
         let list = self.list;
         let listed: u64 = list.operations.iter().map(|summary| summary.changes).sum();
-        let (shown, total) = (language.number(listed), language.number(list.changes));
+        let (shown, total) = (self.ctx.language.number(listed), self.ctx.language.number(list.changes));
         let is_range = self.filter.administrator.is_some() && self.filter.since.is_some();
         html! {
             div.work.undo {
-                div { (breadcrumbs(&[("/manage/tokens", Section::Tokens.name(language))], "")) h1 { (title(language)) } }
-                (self.retention(language))
-                (self.search_form(language))
-                @if self.may_undo && is_range && list.changes > 1 {
+                div { (breadcrumbs(&[("/manage/tokens", Section::Tokens.name(self.ctx.language))], "")) h1 { (title(self.ctx.language)) } }
+                (self.retention())
+                (self.search_form())
+                @if self.may_undo() && is_range && list.changes > 1 {
                     div.buttons { (button("main", &review_url(self.filter), None,
-                        &say!(language, undo_undo_all_total_changes, total))) }
+                        &say!(self.ctx.language, undo_undo_all_total_changes, total))) }
                 }
                 @if list.operations.is_empty() {
-                    div.empty { h2 { (language.say(msg::undo_no_changes_found)) } }
+                    div.empty { h2 { (self.ctx.say(msg::undo_no_changes_found)) } }
                 } @else {
-                    ul.card.lines { @for summary in &list.operations { (self.row(language, summary)) } }
+                    ul.card.lines { @for summary in &list.operations { (self.row(summary)) } }
                 }
                 @if listed < list.changes {
-                    p.soft { (say!(language, undo_showing_newest_shown_total, shown, total)) }
+                    p.soft { (say!(self.ctx.language, undo_showing_newest_shown_total, shown, total)) }
                 }
             }
         }
     }
 
-    fn retention(&self, language: Language) -> Html {
-        let period = say!(language, undo_count_days, count = self.list.retention_days);
+    fn may_undo(&self) -> bool {
+        let rights = ["admin/remove", "admin/disable", "admin/unassign", "admin/assign", "admin/manageToken"];
+        rights.into_iter().any(|right| self.ctx.has_right(right))
+    }
+
+    fn retention(&self) -> Html {
+        let period = say!(self.ctx.language, undo_count_days, count = self.list.retention_days);
         let text = if self.list.retention_days == 0 {
-            language.say(msg::undo_undo_turned_off_in)
+            self.ctx.say(msg::undo_undo_turned_off_in)
         } else if self.list.is_full {
-            language.say(msg::undo_limit_on_kept_changes)
+            self.ctx.say(msg::undo_limit_on_kept_changes)
         } else {
-            return html! { p.soft { (say!(language, undo_deleted_disabled_unassigned_and, period)) } };
+            return html! { p.soft { (say!(self.ctx.language, undo_deleted_disabled_unassigned_and, period)) } };
         };
-        let title = language.say(msg::undo_new_changes_cannot_undone);
+        let title = self.ctx.say(msg::undo_new_changes_cannot_undone);
         Note { tone: Tone::Warn, title, text, buttons: None }.inline()
     }
 
-    fn search_form(&self, language: Language) -> Html {
+    fn search_form(&self) -> Html {
         let filter = self.filter;
         let input = |name, label, kind, value: &str| field(name, label, "", None, &text(name, kind, value));
         let time = |at: Option<UnixMillis>| at.map(|at| at.format("%FT%H:%M")).unwrap_or_default();
-        let mut kinds = vec![("", language.say(msg::undo_any))];
-        kinds.extend(UndoAction::ALL.map(|action| (action.name(), action_label(language, action))));
+        let mut kinds = vec![("", self.ctx.say(msg::undo_any))];
+        kinds.extend(UndoAction::ALL.map(|action| (action.name(), action_label(self.ctx.language, action))));
         html! {
             details open[*filter != UndoFilter::default()] {
-                summary { (language.say(msg::undo_find_token_or_scripts)) }
+                summary { (self.ctx.say(msg::undo_find_token_or_scripts)) }
                 form.card.stack method="get" action="/manage/undo" {
-                    p.soft { (language.say(msg::undo_undo_many_separate_changes)) }
+                    p.soft { (self.ctx.say(msg::undo_undo_many_separate_changes)) }
                     div.undo-filter {
-                        (input("administrator", language.say(msg::common_administrator), "text", filter.administrator.as_deref().unwrap_or_default()))
-                        (field("change", language.say(msg::undo_change), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
-                        (input("from", language.say(msg::undo_from_utc), "datetime-local", &time(filter.since)))
-                        (input("to", language.say(msg::undo_before_utc), "datetime-local", &time(filter.before)))
-                        (input("serial", language.say(msg::common_serial), "text", filter.serial.as_ref().map_or("", Serial::as_str)))
+                        (input("administrator", self.ctx.say(msg::common_administrator), "text", filter.administrator.as_deref().unwrap_or_default()))
+                        (field("change", self.ctx.say(msg::undo_change), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
+                        (input("from", self.ctx.say(msg::undo_from_utc), "datetime-local", &time(filter.since)))
+                        (input("to", self.ctx.say(msg::undo_before_utc), "datetime-local", &time(filter.before)))
+                        (input("serial", self.ctx.say(msg::common_serial), "text", filter.serial.as_ref().map_or("", Serial::as_str)))
                     }
-                    div.buttons { button.button { (language.say(msg::undo_find_changes)) } }
+                    div.buttons { button.button { (self.ctx.say(msg::undo_find_changes)) } }
                 }
             }
         }
     }
 
-    fn row(&self, language: Language, summary: &OperationSummary) -> Html {
+    fn row(&self, summary: &OperationSummary) -> Html {
         let filter = UndoFilter {
             operation: Some(summary.operation.id.to_string()),
             administrator: Some(summary.operation.actor.to_string()),
@@ -144,12 +149,12 @@ impl ListPage<'_> {
         };
         html! {
             li.toolbar {
-                (describe(language, summary))
+                (describe(self.ctx.language, summary))
                 div.buttons {
-                    @if let (true, UndoAction::Remove, [serial]) = (self.may_purge, summary.action, summary.serials.as_slice()) {
-                        (button("stop", &format!("/manage/undo/purge?serial={}", url_encode(serial.as_str())), None, language.say(msg::undo_purge)))
+                    @if let (true, UndoAction::Remove, [serial]) = (self.ctx.has_right("admin/remove"), summary.action, summary.serials.as_slice()) {
+                        (button("stop", &format!("/manage/undo/purge?serial={}", url_encode(serial.as_str())), None, self.ctx.say(msg::undo_purge)))
                     }
-                    @if self.may_undo { (button("", &review_url(&filter), None, language.say(msg::common_undo))) }
+                    @if self.may_undo() { (button("", &review_url(&filter), None, self.ctx.say(msg::common_undo))) }
                 }
             }
         }

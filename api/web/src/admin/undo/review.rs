@@ -8,6 +8,7 @@ use tessera_core::decide::undo::restore::RestoredBatch;
 use tessera_texts::{Language, msg, say};
 
 use super::list::{describe, parameters, title, token_count};
+use crate::admin::context::AdminContext;
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::dialog_buttons;
 use crate::components::{Form, Note, Tone, button, hidden_input};
@@ -20,38 +21,35 @@ fn page(language: Language, heading: &str, content: &Html) -> Html {
     html! { div.work.undo { div { (breadcrumbs(&parents, "")) h1 { (heading) } } (content) } }
 }
 
-pub(super) struct PreviewPage<'a> {
-    pub(super) filter: &'a UndoFilter,
-    pub(super) list: &'a OperationList,
-    /// The result of a dry run of the first batch.
-    pub(super) batch: &'a RestoredBatch,
-    pub(super) csrf: &'a str,
-}
-
-impl PreviewPage<'_> {
-    pub(super) fn render(&self, language: Language, heading: &str) -> Html {
-        if self.batch.tokens.is_empty() {
-            let title = language.say(msg::undo_nothing_undo);
-            let text = language.say(msg::undo_these_changes_expired_already);
-            return page(language, heading, &Note { tone: Tone::Info, title, text, buttons: None }.inline());
-        }
-        let (total, shown) = (language.number(self.list.changes), self.batch.tokens.len());
-        let form = html! {
-            @match self.list.operations.first().filter(|only| only.changes == self.list.changes) {
-                Some(only) => { (describe(language, only)) }
-                None => { p { strong { (say!(language, undo_total_changes, total)) } } }
-            }
-            p { (language.say(msg::undo_tokens_return_their_earlier)) }
-            @for (name, value) in parameters(self.filter) { (hidden_input(name, &value)) }
-            (dialog_buttons(language, "main", "restore", language.say(msg::undo_restore), "/manage/undo"))
-        };
-        let content = html! {
-            (Form { action: "/manage/undo/review", csrf: self.csrf }.wrap("card stack", &form))
-            @if self.batch.next.is_some() { h2 { (say!(language, undo_first_shown_tokens, shown)) } }
-            (token_list(language, &self.batch.tokens))
-        };
-        page(language, heading, &content)
+/// `batch` is the result of a dry run of the first batch.
+pub(super) fn preview(
+    ctx: &AdminContext,
+    filter: &UndoFilter,
+    list: &OperationList,
+    batch: &RestoredBatch,
+    heading: &str,
+) -> Html {
+    if batch.tokens.is_empty() {
+        let title = ctx.say(msg::undo_nothing_undo);
+        let text = ctx.say(msg::undo_these_changes_expired_already);
+        return page(ctx.language, heading, &Note { tone: Tone::Info, title, text, buttons: None }.inline());
     }
+    let (total, shown) = (ctx.language.number(list.changes), batch.tokens.len());
+    let form = html! {
+        @match list.operations.first().filter(|only| only.changes == list.changes) {
+            Some(only) => { (describe(ctx.language, only)) }
+            None => { p { strong { (say!(ctx.language, undo_total_changes, total)) } } }
+        }
+        p { (ctx.say(msg::undo_tokens_return_their_earlier)) }
+        @for (name, value) in parameters(filter) { (hidden_input(name, &value)) }
+        (dialog_buttons(ctx.language, "main", "restore", ctx.say(msg::undo_restore), "/manage/undo"))
+    };
+    let content = html! {
+        (ctx.form("/manage/undo/review").wrap("card stack", &form))
+        @if batch.next.is_some() { h2 { (say!(ctx.language, undo_first_shown_tokens, shown)) } }
+        (token_list(ctx.language, &batch.tokens))
+    };
+    page(ctx.language, heading, &content)
 }
 
 #[derive(Default)]

@@ -7,12 +7,10 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::user_status::{AUDIT_ACTION, export, read_request};
 use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
-use tessera_core::settings::LastAccess;
 use tessera_texts::msg;
 
 use super::view::{UsersPage, list_url};
 use crate::admin::context::AdminContext;
-use crate::admin::tokens::handler::needs_resolver;
 use crate::admin::tokens::row::user_url;
 use crate::components::pager::{Pager, page_number};
 use crate::layout::Section;
@@ -50,18 +48,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let may_list =
         |realm: &&_| ctx.rights.has_right_in_realms("admin/userlist", std::slice::from_ref(*realm));
     let realms: Vec<&str> = ctx.realms().filter(may_list).map(|realm| realm.as_str()).collect();
-    let content = UsersPage {
-        filter,
-        status: *status,
-        realms: &realms,
-        found: &found,
-        pager: Pager { page, size: ROWS_PER_PAGE.into(), total: found.total },
-        localize: &|at| ctx.timestamp(&call, at),
-        records_last_login: call.shared.node.configuration().settings.last_access() != LastAccess::Off,
-        needs_resolver: needs_resolver(&ctx),
-        may_see_tokens: ctx.has_right("admin/show"),
-        may_invite: ctx.may_enroll(),
-        may_configure: ctx.has_right("system/write"),
-    };
-    Ok(ctx.page_with_flash(&call, ctx.language.say(msg::common_users), &content.render(ctx.language)))
+    let pager = Pager { page, size: ROWS_PER_PAGE.into(), total: found.total };
+    let content = UsersPage { ctx: &ctx, filter, status: *status, realms: &realms, found: &found, pager };
+    Ok(ctx.page_with_flash(&call, ctx.language.say(msg::common_users), &content.render()))
 }

@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 use maud::{Html, html};
 use tessera_core::decide::rollout::user_list::{UserFilter, UserRow, UserStatusPage};
 use tessera_core::decide::user_status::UserStatus;
-use tessera_core::time::UnixMillis;
 use tessera_texts::{Language, msg, say};
 
+use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::{full_name, user_url};
 use crate::admin::tokens::view::add_resolver_prompt;
 use crate::components::form::url_encode;
 use crate::components::pager::Pager;
 use crate::components::status::StatusStyle;
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Icon, Note, Timestamp, Tone, button};
+use crate::components::{Icon, Note, Tone, button};
 
 /// Limit on the suggestions for the group field. Any other group can still be typed.
 const SUGGESTED_GROUPS_MAX: usize = 500;
@@ -25,12 +25,7 @@ pub(super) struct UsersPage<'a> {
     pub(super) realms: &'a [&'a str],
     pub(super) found: &'a UserStatusPage,
     pub(super) pager: Pager,
-    pub(super) localize: &'a dyn Fn(UnixMillis) -> Timestamp,
-    pub(super) records_last_login: bool,
-    pub(super) needs_resolver: bool,
-    pub(super) may_see_tokens: bool,
-    pub(super) may_invite: bool,
-    pub(super) may_configure: bool,
+    pub(super) ctx: &'a AdminContext,
 }
 
 pub(crate) fn filter_query(filter: &UserFilter) -> String {
@@ -84,28 +79,28 @@ pub(crate) fn resolver_warnings(language: Language, found: &UserStatusPage) -> H
 }
 
 impl UsersPage<'_> {
-    pub(super) fn render(&self, language: Language) -> Html {
+    pub(super) fn render(&self) -> Html {
         html! {
             div.work.users {
                 div.head {
-                    h1 { (language.say(msg::common_users)) }
-                    @if self.may_see_tokens && !self.needs_resolver {
-                        (button("", "/manage/invitations", Some(Icon::Envelope), language.say(msg::common_invitations)))
+                    h1 { (self.ctx.say(msg::common_users)) }
+                    @if self.ctx.has_right("admin/show") && !self.ctx.needs_resolver() {
+                        (button("", "/manage/invitations", Some(Icon::Envelope), self.ctx.say(msg::common_invitations)))
                     }
                 }
-                (self.filter_form(language))
+                (self.filter_form())
                 div #found {
-                    @if self.needs_resolver {
-                        div.empty { h2 { (language.say(msg::user_no_users_yet)) } (add_resolver_prompt(language)) }
+                    @if self.ctx.needs_resolver() {
+                        div.empty { h2 { (self.ctx.say(msg::user_no_users_yet)) } (add_resolver_prompt(self.ctx.language)) }
                     } @else {
-                        (self.results(language))
+                        (self.results())
                     }
                 }
             }
         }
     }
 
-    fn filter_form(&self, language: Language) -> Html {
+    fn filter_form(&self) -> Html {
         let UserFilter { realm, group, search } = self.filter;
         // With several realms, always show the filters: choosing another realm does not reload this form, and that
         // realm may have groups.
@@ -114,67 +109,67 @@ impl UsersPage<'_> {
             form #user-filter .filters role="search" action="/manage/users" data-live="found" {
                 div.search {
                     (Icon::Search)
-                    input.input type="search" name="q" value=(search) aria-label=(language.say(msg::common_search))
-                        placeholder=(language.say(msg::user_name_username_or_email)) maxlength="500"
+                    input.input type="search" name="q" value=(search) aria-label=(self.ctx.say(msg::common_search))
+                        placeholder=(self.ctx.say(msg::user_name_username_or_email)) maxlength="500"
                         autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[search.is_empty()];
                     kbd aria-hidden="true" { "/" }
                 }
                 @if self.realms.len() > 1 {
-                    select.input name="realm" aria-label=(language.say(msg::common_realm)) {
-                        option value="" { (language.say(msg::common_all_realms)) }
+                    select.input name="realm" aria-label=(self.ctx.say(msg::common_realm)) {
+                        option value="" { (self.ctx.say(msg::common_all_realms)) }
                         @for name in self.realms { option selected[name == realm] { (name) } }
                     }
                 }
-                @if has_filters { (group_input(language, group)) }
+                @if has_filters { (group_input(self.ctx.language, group)) }
             }
         }
     }
 
-    fn results(&self, language: Language) -> Html {
+    fn results(&self) -> Html {
         let url = list_url(self.filter, self.status);
         html! {
             // These inputs belong to the filter form, but are rendered here because they change with the results.
             input type="hidden" form="user-filter" name="status" value=(self.status.map_or("", UserStatus::name));
             (group_suggestions(self.found))
             div.toolbar {
-                @if self.may_see_tokens { (self.status_chips(language)) }
+                @if self.ctx.has_right("admin/show") { (self.status_chips()) }
                 div.buttons {
-                    (button("bare", &format!("{url}&refresh=true"), None, language.say(msg::common_refresh)))
-                    (button("", &format!("{url}&outform=csv"), None, language.say(msg::common_export_csv)))
-                    @if self.may_invite && self.found.counts.get(Some(UserStatus::NotEnrolled)) > 0 {
+                    (button("bare", &format!("{url}&refresh=true"), None, self.ctx.say(msg::common_refresh)))
+                    (button("", &format!("{url}&outform=csv"), None, self.ctx.say(msg::common_export_csv)))
+                    @if self.ctx.may_enroll() && self.found.counts.get(Some(UserStatus::NotEnrolled)) > 0 {
                         // An invitation job covers one realm, so a total across several realms would be misleading.
                         @let is_one_realm = self.realms.len() == 1 || !self.filter.realm.is_empty();
-                        @let count = is_one_realm.then(|| format!(" ({})", language.number(self.found.counts.get(Some(UserStatus::NotEnrolled)))));
+                        @let count = is_one_realm.then(|| format!(" ({})", self.ctx.language.number(self.found.counts.get(Some(UserStatus::NotEnrolled)))));
                         (button("main", &format!("/manage/invitations/new?{}", filter_query(self.filter)), None,
-                            &say!(language, user_invite_all_count, count = count.unwrap_or_default())))
+                            &say!(self.ctx.language, user_invite_all_count, count = count.unwrap_or_default())))
                     }
                 }
             }
-            (resolver_warnings(language, self.found))
+            (resolver_warnings(self.ctx.language, self.found))
             @if self.found.rows.is_empty() {
-                div.empty { h2 { (language.say(msg::user_no_matching_users)) } }
+                div.empty { h2 { (self.ctx.say(msg::user_no_matching_users)) } }
             } @else {
-                (self.table(language))
+                (self.table())
             }
-            footer.under.soft.small { (self.pager.links(language, &format!("{url}&page="))) }
-            @if !self.records_last_login {
+            footer.under.soft.small { (self.pager.links(self.ctx.language, &format!("{url}&page="))) }
+            @if !self.ctx.records_last_login {
                 p.soft.small {
-                    (language.say(msg::common_last_login_times_not))
-                    @if self.may_configure { a href="/manage/settings?q=token.last_access" { (language.say(msg::common_change_setting)) } }
+                    (self.ctx.say(msg::common_last_login_times_not))
+                    @if self.ctx.may_write() { a href="/manage/settings?q=token.last_access" { (self.ctx.say(msg::common_change_setting)) } }
                 }
             }
         }
     }
 
-    fn status_chips(&self, language: Language) -> Html {
+    fn status_chips(&self) -> Html {
         html! {
-            nav.chips aria-label=(language.say(msg::common_status)) {
+            nav.chips aria-label=(self.ctx.say(msg::common_status)) {
                 @for status in [None].into_iter().chain(UserStatus::ALL.map(Some)) {
                     @let (count, is_current) = (self.found.counts.get(status), status == self.status);
                     @if is_current || count > 0 || !matches!(status, Some(UserStatus::Disabled | UserStatus::Blocked)) {
                         a.chip href=(list_url(self.filter, status)) aria-current=[is_current.then_some("true")] data-part="found" {
-                            (status.map_or(language.say(msg::common_all), |status| status_label(language, status).1))
-                            " " span { (language.number(count)) }
+                            (status.map_or(self.ctx.say(msg::common_all), |status| status_label(self.ctx.language, status).1))
+                            " " span { (self.ctx.language.number(count)) }
                         }
                     }
                 }
@@ -182,38 +177,39 @@ impl UsersPage<'_> {
         }
     }
 
-    fn table(&self, language: Language) -> Html {
+    fn table(&self) -> Html {
         html! {
             table.table {
                 thead {
                     tr {
-                        th { (language.say(msg::common_name)) }
-                        th { (language.say(msg::common_username)) }
-                        th { (language.say(msg::common_status)) }
-                        th { (language.say(msg::user_methods)) }
-                        th { (language.say(msg::common_email)) }
-                        @if self.records_last_login { th.end { (language.say(msg::common_last_login)) } }
+                        th { (self.ctx.say(msg::common_name)) }
+                        th { (self.ctx.say(msg::common_username)) }
+                        th { (self.ctx.say(msg::common_status)) }
+                        th { (self.ctx.say(msg::user_methods)) }
+                        th { (self.ctx.say(msg::common_email)) }
+                        @if self.ctx.records_last_login { th.end { (self.ctx.say(msg::common_last_login)) } }
                     }
                 }
-                tbody { @for row in &self.found.rows { (self.row(language, row)) } }
+                tbody { @for row in &self.found.rows { (self.row(row)) } }
             }
         }
     }
 
-    fn row(&self, language: Language, row: &UserRow) -> Html {
+    fn row(&self, row: &UserRow) -> Html {
         let user = &row.user;
         let labels =
             row.tokens.iter().map(|(token_type, is_app)| TokenTypeLabel::new(token_type.name(), *is_app));
-        let methods: BTreeSet<String> = labels.map(|label| label.name(language).to_owned()).collect();
+        let methods: BTreeSet<String> =
+            labels.map(|label| label.name(self.ctx.language).to_owned()).collect();
         html! {
             tr {
                 td { a.whole href=(user_url(row.realm.as_str(), &user.login)) { (full_name(&user.given_name, &user.surname, &user.login)) } }
                 td.soft { (&*user.login) "@" (row.realm.as_str()) }
-                td { @if let Some((style, text)) = row.status.map(|status| status_label(language, status)) { (style.badge(&text)) } }
+                td { @if let Some((style, text)) = row.status.map(|status| status_label(self.ctx.language, status)) { (style.badge(&text)) } }
                 td { (Vec::from_iter(methods).join(", ")) }
                 td.soft { (&*user.email) }
-                @if self.records_last_login {
-                    td.end.soft { @if let Some(at) = row.last_login { ((self.localize)(at).render_short(language)) } }
+                @if self.ctx.records_last_login {
+                    td.end.soft { @if let Some(at) = row.last_login { (self.ctx.local_time(at).render_short(self.ctx.language)) } }
                 }
             }
         }

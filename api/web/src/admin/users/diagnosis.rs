@@ -2,119 +2,132 @@
 
 use maud::{Html, html};
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
+use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::user_status::UserStatus;
 use tessera_core::record::TokenType;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
-use tessera_texts::{Language, msg, say};
+use tessera_texts::{msg, say};
 
-use super::view::{LastLogin, UserPage, UserToken};
-use crate::admin::tokens::view::TokenPermissions;
-use crate::components::{Form, Note, Tone, button, hidden_input};
+use super::view::{LastLogin, UserPage};
+use crate::components::timestamp::format_absolute;
+use crate::components::token::TokenTypeLabel;
+use crate::components::{Note, Tone, button, hidden_input};
 
 impl UserPage<'_> {
-    pub(crate) fn diagnosis(&self, language: Language) -> Html {
-        if self.reason != DiagnosisReason::Ready
-            || self.password_problem.is_some()
-            || !self.protection.tokens.iter().any(|token| token.is_locked)
+    pub(crate) fn banner(&self) -> Html {
+        if self.diagnosis.reason != DiagnosisReason::Ready
+            || self.diagnosis.password_problem.is_some()
+            || !self.diagnosis.protection.tokens.iter().any(|token| token.is_locked)
         {
-            return self.reason_banner(language);
+            return self.reason_banner();
         }
         let user_name = self.short_name;
-        let unlock = || self.action_button("main", "unlock", language.say(msg::common_unlock));
+        let unlock = || self.action_button("main", "unlock", self.ctx.say(msg::common_unlock));
         Note {
             tone: Tone::Warn,
-            title: &say!(language, user_user_name_can_log, user_name),
-            text: language.say(msg::user_elsewhere_token_locked_after),
-            buttons: self.permissions.may_reset.then(unlock),
+            title: &say!(self.ctx.language, user_user_name_can_log, user_name),
+            text: self.ctx.say(msg::user_elsewhere_token_locked_after),
+            buttons: self.permissions.has("admin/reset").then(unlock),
         }
         .banner()
     }
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "every other reason prevents logins")]
-    fn headline(&self, language: Language) -> (Tone, String) {
+    fn headline(&self) -> (Tone, String) {
         let user_name = self.short_name;
-        match self.reason {
+        match self.diagnosis.reason {
             DiagnosisReason::Ready => {
-                let tone = match (self.last_login, self.password_problem) {
+                let tone = match (self.last_login, self.diagnosis.password_problem) {
                     (LastLogin::Accepted | LastLogin::NotRecorded, None) => Tone::Success,
                     (LastLogin::Unknown, None) => Tone::Info,
                     _ => Tone::Warn,
                 };
-                (tone, say!(language, user_user_name_can_log_in, user_name))
+                (tone, say!(self.ctx.language, user_user_name_can_log_in, user_name))
             }
             DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired
-                if !self.bypass_rules.is_empty() || self.realm == ADMIN_REALM =>
+                if !self.diagnosis.rules.is_empty() || self.realm == ADMIN_REALM =>
             {
-                (Tone::Warn, self.tokenless_title(language))
+                (Tone::Warn, self.tokenless_title())
             }
             DiagnosisReason::Forwarded => {
-                let title = say!(language, user_logins_for_user_name, user_name);
+                let title = say!(self.ctx.language, user_logins_for_user_name, user_name);
                 (Tone::Info, title)
             }
-            _ => (Tone::Error, say!(language, user_user_name_cannot_log, user_name)),
+            _ => (Tone::Error, say!(self.ctx.language, user_user_name_cannot_log, user_name)),
         }
     }
 
-    fn tokenless_title(&self, language: Language) -> String {
+    fn tokenless_title(&self) -> String {
         let user_name = self.short_name;
         // The diagnosis simulates `/validate`, so it cannot tell whether an administrator may sign in without a token.
         if self.realm == ADMIN_REALM {
-            say!(language, user_user_name_no_second, user_name)
+            say!(self.ctx.language, user_user_name_no_second, user_name)
         } else {
-            say!(language, user_user_name_logs_in, user_name)
+            say!(self.ctx.language, user_user_name_logs_in, user_name)
         }
     }
 
-    fn reason_banner(&self, language: Language) -> Html {
-        let (tone, title) = self.headline(language);
-        let headline = self.access.headline(language, self.short_name, tone != Tone::Error);
-        let is_pending = matches!(self.reason, DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired);
-        let invitation = self.invitation.as_ref().filter(|_| {
+    fn reason_banner(&self) -> Html {
+        let (tone, title) = self.headline();
+        let headline = self.access.headline(self.ctx.language, self.short_name, tone != Tone::Error);
+        let is_pending =
+            matches!(self.diagnosis.reason, DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired);
+        let invitation = self.diagnosis.invitation.as_ref().filter(|_| {
             is_pending
-                || (self.reason <= DiagnosisReason::Disabled && self.status == Some(UserStatus::Invited))
+                || (self.diagnosis.reason <= DiagnosisReason::Disabled
+                    && self.diagnosis.status == Some(UserStatus::Invited))
         });
         let text = match (&headline, invitation) {
-            (_, Some((_, end))) => say!(language, user_invitation_not_been_accepted, end),
-            (Some(_), _) if tone == Tone::Success => {
-                language.say(msg::user_token_works_see_applications).to_owned()
+            (_, Some(open)) => {
+                let end = format_absolute(self.ctx.language, &self.ctx.zone, open.expires_at);
+                say!(self.ctx.language, user_invitation_not_been_accepted, end)
             }
-            _ => self.banner_text(language),
+            (Some(_), _) if tone == Tone::Success => {
+                self.ctx.say(msg::user_token_works_see_applications).to_owned()
+            }
+            _ => self.banner_text(),
         };
         let (tone, title) = match headline {
             Some((Tone::Info, title)) if tone == Tone::Warn => (tone, title),
             other => other.unwrap_or((tone, title)),
         };
-        let repeatable = invitation.filter(|(open, _)| self.permissions.enroll && !open.has_pin);
+        let repeatable = invitation.filter(|open| self.permissions.may_enroll() && !open.has_pin);
         let buttons = html! {
-            @if let Some((open, _)) = repeatable { (self.resend_button(language, open.token_type)) }
-            @else { (self.suggested_fix(language)) }
+            @if let Some(open) = repeatable { (self.resend_button(open.token_type)) }
+            @else { (self.suggested_fix()) }
         };
         Note { tone, title: &title, text: &text, buttons: Some(buttons) }.banner()
     }
 
-    fn resend_button(&self, language: Language, kind: TokenType) -> Html {
+    fn resend_button(&self, kind: TokenType) -> Html {
         let content = html! {
-            (hidden_input("user", self.login)) (hidden_input("realm", self.realm)) (hidden_input("type", kind.name()))
-            button.button.main name="action" value="invite" { (language.say(msg::user_send_new_link)) }
+            (hidden_input("user", &self.diagnosis.login)) (hidden_input("realm", self.realm)) (hidden_input("type", kind.name()))
+            button.button.main name="action" value="invite" { (self.ctx.say(msg::user_send_new_link)) }
         };
-        Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("", &content)
+        self.ctx.form("/manage/tokens/new").wrap("", &content)
     }
 
-    fn banner_text(&self, language: Language) -> String {
-        let explanation = self.explanation(self.reason, language);
-        let Some(problem) = self.password_problem.filter(|problem| *problem != self.reason) else {
+    fn banner_text(&self) -> String {
+        let explanation = self.explanation(self.diagnosis.reason);
+        let Some(problem) =
+            self.diagnosis.password_problem.filter(|problem| *problem != self.diagnosis.reason)
+        else {
             return explanation;
         };
-        let consequence = language.say(msg::user_password_logins_including_portal);
-        let warning = format!("{} {consequence}", self.explanation(problem, language));
-        if self.reason == DiagnosisReason::Ready { warning } else { format!("{explanation} {warning}") }
+        let consequence = self.ctx.say(msg::user_password_logins_including_portal);
+        let warning = format!("{} {consequence}", self.explanation(problem));
+        if self.diagnosis.reason == DiagnosisReason::Ready {
+            warning
+        } else {
+            format!("{explanation} {warning}")
+        }
     }
 
-    fn explanation(&self, reason: DiagnosisReason, language: Language) -> String {
+    fn explanation(&self, reason: DiagnosisReason) -> String {
         let multiple_tokens = self.tokens.len() > 1;
         let text = match reason {
-            DiagnosisReason::Ready => return self.last_login(language),
+            DiagnosisReason::Ready => return self.last_login(),
             DiagnosisReason::Locked if multiple_tokens => msg::user_no_token_usable_one,
             DiagnosisReason::Locked => msg::user_only_token_locked_after,
             DiagnosisReason::NoRecipient => msg::user_phone_number_or_address,
@@ -129,7 +142,7 @@ impl UserPage<'_> {
             DiagnosisReason::TokenForbidden => msg::user_token_type_blocked_by,
             DiagnosisReason::OutOfScope => msg::user_tokens_scope_does_not,
             DiagnosisReason::Corrupt => msg::user_tokens_limits_corrupt_or,
-            DiagnosisReason::NoToken => return self.no_token_text(language),
+            DiagnosisReason::NoToken => return self.no_token_text(),
             DiagnosisReason::UserForbidden => msg::user_policies_do_not_allow,
             DiagnosisReason::Forwarded => msg::user_credentials_checked_by_server,
             DiagnosisReason::UnknownUser => msg::user_username_not_found_in,
@@ -146,7 +159,7 @@ impl UserPage<'_> {
             DiagnosisReason::UnverifiablePassword => msg::user_resolver_password_hash_cannot,
             DiagnosisReason::PasswordMustChange => msg::user_directory_password_must_changed,
         };
-        language.say(text).to_owned()
+        self.ctx.say(text).to_owned()
     }
 
     /// Returns true if the only disabled tokens are lost ones.
@@ -155,21 +168,27 @@ impl UserPage<'_> {
         has(TokenState::Lost) && !has(TokenState::Disabled)
     }
 
-    fn no_token_text(&self, language: Language) -> String {
-        if let Some(resolver) = self.linked_resolver.as_ref().filter(|_| self.bypass_rules.is_empty()) {
-            return say!(language, user_linked_account_in_resolver, resolver);
+    fn no_token_text(&self) -> String {
+        if let Some(resolver) = self
+            .diagnosis
+            .linked_resolver
+            .as_ref()
+            .map(ToString::to_string)
+            .filter(|_| self.diagnosis.rules.is_empty())
+        {
+            return say!(self.ctx.language, user_linked_account_in_resolver, resolver);
         }
-        if self.bypass_rules.is_empty() && self.has_former_factor {
-            return language.say(msg::user_user_had_second_factor).to_owned();
+        if self.diagnosis.rules.is_empty() && self.diagnosis.has_former_factor {
+            return self.ctx.say(msg::user_user_had_second_factor).to_owned();
         }
-        if self.bypass_rules.is_empty() {
-            return language.say(msg::user_user_no_token_yet).to_owned();
+        if self.diagnosis.rules.is_empty() {
+            return self.ctx.say(msg::user_user_no_token_yet).to_owned();
         }
-        let bypass_rules = self.bypass_rules.join(", ");
-        say!(language, user_logging_in_without_token, bypass_rules)
+        let bypass_rules = self.diagnosis.rules.join(", ");
+        say!(self.ctx.language, user_logging_in_without_token, bypass_rules)
     }
 
-    fn last_login(&self, language: Language) -> String {
+    fn last_login(&self) -> String {
         let text = match self.last_login {
             LastLogin::Unknown => msg::user_whether_recent_logins_failed,
             LastLogin::NotRecorded => msg::user_no_problems_found,
@@ -179,12 +198,12 @@ impl UserPage<'_> {
             LastLogin::WrongCodeOrPassword => msg::user_however_last_code_or,
             LastLogin::Other => msg::user_however_last_login_rejected,
         };
-        language.say(text).to_owned()
+        self.ctx.say(text).to_owned()
     }
 
     /// Several tokens may be disabled for different reasons, so each of them has its own button in the list.
-    fn enable_button(&self, language: Language) -> Html {
-        let label = language.say(msg::common_enable);
+    fn enable_button(&self) -> Html {
+        let label = self.ctx.say(msg::common_enable);
         match self.tokens_in(|item| item.state == TokenState::Disabled).as_slice() {
             [only] => self.token_action_button("main", only, "enable", label),
             // This user's token is on another server.
@@ -193,12 +212,12 @@ impl UserPage<'_> {
         }
     }
 
-    fn tokens_in(&self, is_selected: impl Fn(&UserToken) -> bool) -> Vec<&UserToken> {
+    fn tokens_in(&self, is_selected: impl Fn(&TokenRow) -> bool) -> Vec<&TokenRow> {
         self.tokens.iter().filter(|item| is_selected(item)).collect()
     }
 
     /// Links to a dialog once for each of these tokens, and names them if there are several.
-    fn dialog_links(&self, class: &str, tokens: &[&UserToken], dialog_name: &str, label: &str) -> Html {
+    fn dialog_links(&self, class: &str, tokens: &[&TokenRow], dialog_name: &str, label: &str) -> Html {
         html! {
             @for item in tokens {
                 @let name = if tokens.len() > 1 { format!(" ({})", item.serial) } else { String::new() };
@@ -207,9 +226,7 @@ impl UserPage<'_> {
         }
     }
 
-    fn suggested_fix(&self, language: Language) -> Html {
-        let TokenPermissions { may_reset: reset, enable, edit, try_code, resync, set_pin, enroll, .. } =
-            self.permissions;
+    fn suggested_fix(&self) -> Html {
         let limited = self.tokens_in(|item| {
             matches!(
                 item.state,
@@ -217,23 +234,24 @@ impl UserPage<'_> {
             )
         });
         let usable = self.tokens_in(|item| item.state.is_usable());
-        let with_codes = self.tokens_in(|item| item.state.is_usable() && item.kind.shows_codes);
+        let with_codes =
+            self.tokens_in(|item| item.state.is_usable() && TokenTypeLabel::of(item).shows_codes);
         html! {
-            @match self.reason {
-                DiagnosisReason::UserBlocked | DiagnosisReason::Suspended => { (self.unblock_button(language)) }
-                DiagnosisReason::Locked => { @if reset { (self.action_button("main", "unlock", language.say(msg::common_unlock))) } }
-                DiagnosisReason::Disabled => { @if enable { (self.enable_button(language)) } }
+            @match self.diagnosis.reason {
+                DiagnosisReason::UserBlocked | DiagnosisReason::Suspended => { (self.unblock_button()) }
+                DiagnosisReason::Locked => { @if self.permissions.has("admin/reset") { (self.action_button("main", "unlock", self.ctx.say(msg::common_unlock))) } }
+                DiagnosisReason::Disabled => { @if self.permissions.has("admin/enable") { (self.enable_button()) } }
                 DiagnosisReason::UsedUp | DiagnosisReason::Expired | DiagnosisReason::NotYetValid | DiagnosisReason::Corrupt => {
-                    @if edit { (self.dialog_links("main", &limited, "edit", language.say(msg::common_edit_limits))) }
+                    @if self.permissions.has("admin/set") { (self.dialog_links("main", &limited, "edit", self.ctx.say(msg::common_edit_limits))) }
                 }
-                DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired => { @if enroll { (self.new_token_button("main", language)) } }
+                DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired => { @if self.permissions.may_enroll() { (self.new_token_button("main")) } }
                 DiagnosisReason::Ready => {
-                    @if try_code { (self.dialog_links("", &with_codes, "try", language.say(msg::common_test_code))) }
-                    @if self.last_login != LastLogin::Accepted && resync { (self.dialog_links("", &with_codes, "resync", language.say(msg::common_resync))) }
-                    @if self.last_login == LastLogin::WrongPin && set_pin { (self.dialog_links("", &usable, "pin", language.say(msg::common_set_pin))) }
+                    @if self.permissions.has("admin/getserial") { (self.dialog_links("", &with_codes, "try", self.ctx.say(msg::common_test_code))) }
+                    @if self.last_login != LastLogin::Accepted && self.permissions.has("admin/resync") { (self.dialog_links("", &with_codes, "resync", self.ctx.say(msg::common_resync))) }
+                    @if self.last_login == LastLogin::WrongPin && self.may_set_pin() { (self.dialog_links("", &usable, "pin", self.ctx.say(msg::common_set_pin))) }
                 }
                 DiagnosisReason::TokenForbidden | DiagnosisReason::UserForbidden | DiagnosisReason::Forwarded => {
-                    @if self.rules.is_some() { (button("", "/manage/policies", None, language.say(msg::common_policies))) }
+                    @if self.rules.is_some() { (button("", "/manage/policies", None, self.ctx.say(msg::common_policies))) }
                 }
                 DiagnosisReason::NoRecipient | DiagnosisReason::OutOfScope | DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser | DiagnosisReason::ResolverUnavailable => {}
                 DiagnosisReason::AccountDisabled | DiagnosisReason::GuestAccount | DiagnosisReason::AccountExpired | DiagnosisReason::SourceBlocked => {}

@@ -7,7 +7,7 @@ use tessera_api_http::reply::Reply;
 use tessera_api_ops::user_paging::paginate;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
+use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::policy::GetEffectiveRules;
 use tessera_core::decide::tokens::lifecycle::{Reset, SetActive};
@@ -20,19 +20,17 @@ use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::SearchTerm;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::{RealmName, UserEntry};
-use tessera_texts::{Language, text};
+use tessera_texts::text;
 
 use super::access::Access;
-use super::view::{LastLogin, UserPage, UserToken};
+use super::view::{LastLogin, UserPage};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::tokens::handler::permissions_on;
 use crate::admin::tokens::lost;
+use crate::admin::tokens::permissions::TokenPermissions;
 use crate::admin::tokens::row::{full_name, user_url};
 use crate::components::audit_event::{EventKind, RecentEvents};
-use crate::components::timestamp::format_absolute;
-use crate::components::token::{TokenTypeLabel, token_url};
 use crate::layout::Section;
 
 /// `ANY /manage/users/{realm}/{login}`.
@@ -76,43 +74,25 @@ async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Repl
         |name: &str| entry.as_ref().and_then(|entry| entry.attributes.get(name)).map_or("", String::as_str);
     let name = full_name(field("givenname"), field("surname"), login);
     let contact_lines = contact_lines(["description", "mobile", "phone", "email"].map(field));
-    let listed = rows.as_deref().unwrap_or_default();
-    let mut permissions = permissions_on(&call, &ctx, &[RealmName::normalized(&realm)], listed).await;
-    permissions.set_pin &= diagnosis.uses_token_pin;
-    let lock_ends = diagnosis.protection.tokens.iter().map(|token| token.locked_until);
+    let (are_tokens_unknown, mut tokens) = (rows.is_none(), rows.unwrap_or_default());
+    tokens.sort_by_key(|token| token.state == TokenState::Lost);
+    let realms = [RealmName::normalized(&realm)];
     let content = UserPage {
+        ctx: &ctx,
+        diagnosis: &diagnosis,
         name: &name,
         short_name: Some(field("givenname").trim()).filter(|given| !given.is_empty()).unwrap_or(&name),
-        login,
         realm: &realm,
         contact_details: &contact_lines,
-        reason: diagnosis.reason,
-        password_problem: diagnosis.password_problem,
-        has_former_factor: diagnosis.has_former_factor,
-        invitation: diagnosis
-            .invitation
-            .map(|open| (open, format_absolute(ctx.language, &ctx.zone, open.expires_at))),
-        linked_resolver: diagnosis.linked_resolver.as_ref().map(ToString::to_string),
-        person: diagnosis.person.as_ref(),
-        status: diagnosis.status,
-        blocked_since: diagnosis
-            .person
-            .as_ref()
-            .and_then(|person| Some(ctx.timestamp(&call, person.block.as_ref()?.at))),
-        bypass_rules: &diagnosis.rules,
-        protection: &diagnosis.protection,
-        lock_ends: lock_ends.map(|end| Some(ctx.timestamp(&call, end?))).collect(),
         last_login: last_login(&recent_events),
-        tokens: &to_user_tokens(listed, &diagnosis),
-        are_tokens_unknown: rows.is_none(),
+        tokens: &tokens,
+        are_tokens_unknown,
         rules: rules.as_deref(),
-        folds_rules: !ctx.uses_token_pins,
         access,
         events: &recent_events,
-        permissions,
-        csrf: &ctx.csrf,
+        permissions: TokenPermissions::load(&call, &ctx, &realms, &tokens).await,
     };
-    Ok(ctx.page_with_flash(&call, &name, &page_or_dialog(&call, ctx.language, &content)))
+    Ok(ctx.page_with_flash(&call, &name, &page_or_dialog(&call, &content)))
 }
 
 fn contact_lines(fields: [&str; 4]) -> Vec<String> {
@@ -122,10 +102,10 @@ fn contact_lines(fields: [&str; 4]) -> Vec<String> {
     lines.iter().filter(|text| !is_redundant(text)).map(|text| (*text).to_owned()).collect()
 }
 
-fn page_or_dialog(call: &Call, language: Language, page: &UserPage<'_>) -> Html {
+fn page_or_dialog(call: &Call, page: &UserPage<'_>) -> Html {
     let configuration = call.shared.node.configuration();
     match call.params.text("ask") {
-        Some("block") => page.disable_dialog(language, configuration.settings.undo_days()),
+        Some("block") => page.disable_dialog(),
         Some("block-user") => {
             let own = configuration
                 .realms
@@ -138,9 +118,9 @@ fn page_or_dialog(call: &Call, language: Language, page: &UserPage<'_>) -> Html 
             let others = sharing
                 .map(|(name, _)| name.to_string())
                 .filter(|name| name != page.realm && name != ADMIN_REALM);
-            page.block_dialog(language, &Vec::from_iter(others))
+            page.block_dialog(&Vec::from_iter(others))
         }
-        _ => page.render(language),
+        _ => page.render(),
     }
 }
 
@@ -210,25 +190,6 @@ async fn entry(
     };
     let (_, mut first) = paginate(users, 0, 1);
     Ok(first.next().map(|user| user.entry))
-}
-
-fn to_user_tokens(rows: &[TokenRow], diagnosis: &Diagnosis) -> Vec<UserToken> {
-    let item = |token: &TokenRow| {
-        let found = diagnosis.tokens.iter().find(|found| found.serial == token.serial);
-        UserToken {
-            serial: token.serial.to_string(),
-            address: token_url(token.serial.as_str()),
-            description: token.description.clone(),
-            kind: TokenTypeLabel::of(token),
-            state: token.state,
-            is_forbidden: found.is_some_and(|found| {
-                matches!(found.reason, DiagnosisReason::TokenForbidden | DiagnosisReason::OutOfScope)
-            }),
-        }
-    };
-    let mut items: Vec<UserToken> = rows.iter().map(item).collect();
-    items.sort_by_key(|item| item.state == TokenState::Lost);
-    items
 }
 
 fn last_login(recent: &RecentEvents) -> LastLogin {

@@ -42,20 +42,19 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     let is_confirmed = serials.len() < CONFIRM_COUNT_THRESHOLD || submitted == serials.len().to_string();
     let unconfirmed =
         action.strip_prefix("ask-").or_else(|| (action == "remove" && !is_confirmed).then_some(action));
-    if let Some(asked) = unconfirmed.and_then(BulkAction::parse) {
+    if let Some(asked) = unconfirmed.and_then(BulkAction::named) {
         let ctx = AdminContext::open(&call, Section::Tokens).await?;
         let dialog = Confirmation {
+            ctx: &ctx,
             action: asked,
             consequences: &consequences(&call, &serials).await?,
             serials: &serials,
             shown_owners: &shown_owners::input(&call, &serials),
             search: all.then(|| ["q", "show"].map(|name| call.params.text(name).unwrap_or_default())),
             count_mismatch: action == "remove",
-            undo_days: call.shared.node.configuration().settings.undo_days(),
             return_url: &back,
-            csrf: &ctx.csrf,
         };
-        return Ok(ctx.page(&dialog.title(ctx.language), &dialog.render(ctx.language), None));
+        return Ok(ctx.page(&dialog.title_and_verb().0, &dialog.render(), None));
     }
     if action == "enable" {
         let kept_disabled = consequences(&call, &serials).await?.kept_disabled;

@@ -15,7 +15,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use tessera_texts::msg;
 
-use super::view::{LostForm, Method, replacement_page, title};
+use super::view::{LostForm, replacement_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::actions::invalid;
@@ -23,7 +23,6 @@ use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::{row, shown_owners};
 use crate::components::Icon;
 use crate::components::form::form_problem;
-use crate::components::timestamp::format_absolute;
 use crate::components::token::TokenTypeLabel;
 use crate::layout::Section;
 
@@ -52,28 +51,17 @@ pub(crate) async fn page(call: &Call, shown: &[TokenRow], back: &str) -> Result<
         }
     }
     let selected = if problem.is_some() { call.params.list("lost") } else { suggestion(shown, &tokens) };
-    let method = |token| Method {
-        token,
-        kind: TokenTypeLabel::of(token),
-        is_selected: selected.contains(&token.serial.to_string()),
-    };
+    let shown_owner = &shown_owners::input(call, &first);
     let form = LostForm {
-        owner: &tokens
-            .first()
-            .and_then(|token| row::owner(ctx.language, token))
-            .map(|owner| owner.name)
-            .unwrap_or_default(),
-        methods: tokens.iter().map(method).collect(),
+        ctx: &ctx,
+        tokens: &tokens,
+        selected: &selected,
         params: &call.params,
         problem,
-        may_enroll: ctx.may_enroll(),
-        has_public_url: call.shared.node.configuration().settings.selfservice_base_url().is_some(),
-        opened_at: ctx.now,
-        shown_owner: &shown_owners::input(call, &first),
+        shown_owner,
         back,
-        csrf: &ctx.csrf,
     };
-    Ok(ctx.page(title(ctx.language), &form.render(ctx.language), None))
+    Ok(ctx.page(ctx.say(msg::token_lost_device), &form.render(), None))
 }
 
 /// Returns the owners' tokens in all of the caller's realms, in the order in which they qualify for being replaced.
@@ -93,14 +81,9 @@ async fn tokens_of_owners(call: &Call, shown: &[TokenRow]) -> Result<Vec<TokenRo
     // The replacement inherits one token's realms and PIN, and passkeys have no PIN.
     tokens.sort_by_key(|token| {
         let is_elsewhere = shown.iter().all(|other| other.realms != token.realms);
-        let is_passkey = TokenTypeLabel::of(token).icon == Icon::Fingerprint;
-        (
-            token.state == TokenState::Pending,
-            is_elsewhere,
-            is_passkey,
-            !TokenTypeLabel::of(token).shows_codes,
-            !token.active,
-        )
+        let kind = TokenTypeLabel::of(token);
+        let is_passkey = kind.icon == Icon::Fingerprint;
+        (token.state == TokenState::Pending, is_elsewhere, is_passkey, !kind.shows_codes, !token.active)
     });
     Ok(tokens)
 }
@@ -160,8 +143,7 @@ async fn submit(call: &Call, ctx: &AdminContext, tokens: &[TokenRow], back: &str
                 return Err(invalid(language.say(msg::token_link_already_been_created)));
             }
             let sent = call.run_as_action(ACTION, ReplaceByLink { serial, also }).await?;
-            let until = ctx.timestamp(call, sent.expires_at);
-            link_page(language, sent.link.expose(), sent.sent_to.as_deref(), &until, back)
+            link_page(ctx, sent.link.expose(), sent.sent_to.as_deref(), sent.expires_at, back)
         }
         kind => {
             let max_logins = params.number("max_logins")?;
@@ -175,10 +157,8 @@ async fn submit(call: &Call, ctx: &AdminContext, tokens: &[TokenRow], back: &str
                 submission: submission(call, ctx)?,
                 ..LostToken::default()
             };
-            let replacement = call.run_as_action(ACTION, request).await?;
-            let until = format_absolute(language, &ctx.zone, replacement.valid_until);
-            replacement_page(language, &replacement, &until, max_logins, back)
+            replacement_page(ctx, &call.run_as_action(ACTION, request).await?, max_logins, back)
         }
     };
-    Ok(ctx.page(title(language), &content, None))
+    Ok(ctx.page(language.say(msg::token_lost_device), &content, None))
 }

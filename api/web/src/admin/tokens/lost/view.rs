@@ -8,69 +8,59 @@ use tessera_core::decide::tokens::losttoken::Replacement;
 use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
-use tessera_core::time::UnixMillis;
-use tessera_texts::{Language, msg, say};
+use tessera_texts::{msg, say};
 
+use crate::admin::context::AdminContext;
+use crate::admin::tokens::row;
 use crate::components::form::{alert, dialog_buttons, dropdown};
+use crate::components::timestamp::format_absolute;
 use crate::components::token::{TokenTypeLabel, state_badge};
-use crate::components::{Form, Note, Tone, button, copyable_secret, field, hidden_input};
-
-pub(super) const fn title(language: Language) -> &'static str {
-    language.say(msg::token_lost_device)
-}
-
-pub(super) struct Method<'a> {
-    pub(super) token: &'a TokenRow,
-    pub(super) kind: TokenTypeLabel,
-    pub(super) is_selected: bool,
-}
+use crate::components::{Note, Tone, button, copyable_secret, field, hidden_input};
 
 pub(super) struct LostForm<'a> {
-    pub(super) owner: &'a str,
-    pub(super) methods: Vec<Method<'a>>,
+    pub(super) ctx: &'a AdminContext,
+    pub(super) tokens: &'a [TokenRow],
+    pub(super) selected: &'a [String],
     /// The submitted choices.
     pub(super) params: &'a Params,
     pub(super) problem: Option<String>,
-    pub(super) may_enroll: bool,
-    pub(super) has_public_url: bool,
-    pub(super) opened_at: UnixMillis,
     pub(super) shown_owner: &'a Html,
     pub(super) back: &'a str,
-    pub(super) csrf: &'a str,
 }
 
 impl LostForm<'_> {
-    pub(super) fn render(&self, language: Language) -> Html {
+    pub(super) fn render(&self) -> Html {
+        let owner = self.tokens.first().and_then(|token| row::owner(self.ctx.language, token));
         let content = html! {
             (alert(self.problem.as_deref()))
             (self.shown_owner)
             // With these, a repeated submission is recognized.
-            (hidden_input("opened_at", &self.opened_at.0.to_string()))
-            @for Method { token, .. } in self.methods.iter().filter(|method| method.token.state == TokenState::Pending) {
+            (hidden_input("opened_at", &self.ctx.now.0.to_string()))
+            @for token in self.tokens.iter().filter(|token| token.state == TokenState::Pending) {
                 (hidden_input("pending[]", token.serial.as_str()))
             }
             fieldset.stack {
-                legend.label { (language.say(msg::token_which_methods_on_device)) }
-                @for Method { token, kind, is_selected } in &self.methods {
+                legend.label { (self.ctx.say(msg::token_which_methods_on_device)) }
+                @for token in self.tokens {
                     label.tick {
-                        input type="checkbox" name="lost[]" value=(token.serial.as_str()) checked[*is_selected];
+                        input type="checkbox" name="lost[]" value=(token.serial.as_str()) checked[self.selected.contains(&token.serial.to_string())];
                         span {
-                            (kind.name(language)) " "
+                            (TokenTypeLabel::of(token).name(self.ctx.language)) " "
                             span.soft { (token.serial.as_str()) @if !token.description.is_empty() { " · " (token.description) } }
-                            @if !token.active { " " (state_badge(language, token.state)) }
+                            @if !token.active { " " (state_badge(self.ctx.language, token.state)) }
                         }
                     }
                 }
-                p.soft.small { (language.say(msg::token_they_stop_working_immediately)) }
+                p.soft.small { (self.ctx.say(msg::token_they_stop_working_immediately)) }
             }
-            (self.replacement(language))
-            (self.limits(language))
-            (dialog_buttons(language, "main", "lost", language.say(msg::token_confirm_loss), self.back))
+            (self.replacement())
+            (self.limits())
+            (dialog_buttons(self.ctx.language, "main", "lost", self.ctx.say(msg::token_confirm_loss), self.back))
         };
         html! {
             div.work.undo {
-                div { h1 { (title(language)) } p.soft { (self.owner) } }
-                (Form { action: "", csrf: self.csrf }.wrap("card stack", &content))
+                div { h1 { (self.ctx.say(msg::token_lost_device)) } p.soft { @if let Some(owner) = owner { (owner.name) } } }
+                (self.ctx.form("").wrap("card stack", &content))
             }
         }
     }
@@ -79,40 +69,37 @@ impl LostForm<'_> {
         dropdown(name, options, self.params.text(name).unwrap_or(default))
     }
 
-    fn replacement(&self, language: Language) -> Html {
-        let link = ("link", language.say(msg::token_send_enrollment_link));
-        let mut options = Vec::from_iter((self.may_enroll && self.has_public_url).then_some(link));
+    fn replacement(&self) -> Html {
+        let link = ("link", self.ctx.say(msg::token_send_enrollment_link));
+        let mut options = Vec::from_iter((self.ctx.may_enroll() && self.ctx.has_public_url).then_some(link));
         options.extend([
-            ("password", language.say(msg::token_temporary_password)),
-            ("sms", language.say(msg::token_temporary_codes_by_sms)),
-            ("email", language.say(msg::token_temporary_codes_by_email)),
-            ("none", language.say(msg::token_no_replacement)),
+            ("password", self.ctx.say(msg::token_temporary_password)),
+            ("sms", self.ctx.say(msg::token_temporary_codes_by_sms)),
+            ("email", self.ctx.say(msg::token_temporary_codes_by_email)),
+            ("none", self.ctx.say(msg::token_no_replacement)),
         ]);
-        let mut help = vec![language.say(msg::token_make_sure_lost_device)];
-        help.extend((!self.has_public_url).then_some(language.say(msg::token_enrollment_links_need_public)));
-        field(
-            "type",
-            language.say(msg::token_replacement),
-            &help.join(" "),
-            None,
-            &self.choice("type", &options, ""),
-        )
+        let mut help = vec![self.ctx.say(msg::token_make_sure_lost_device)];
+        help.extend(
+            (!self.ctx.has_public_url).then_some(self.ctx.say(msg::token_enrollment_links_need_public)),
+        );
+        let input = self.choice("type", &options, "");
+        field("type", self.ctx.say(msg::token_replacement), &help.join(" "), None, &input)
     }
 
-    fn limits(&self, language: Language) -> Html {
+    fn limits(&self) -> Html {
         let periods = [
-            ("1", language.say(msg::token_1_hour)),
-            ("24", language.say(msg::token_1_day)),
-            ("72", language.say(msg::token_3_days)),
-            ("240", language.say(msg::token_10_days)),
+            ("1", self.ctx.say(msg::token_1_hour)),
+            ("24", self.ctx.say(msg::token_1_day)),
+            ("72", self.ctx.say(msg::token_3_days)),
+            ("240", self.ctx.say(msg::token_10_days)),
         ];
         let counts = ["1", "3", "10", "100"].map(|count| (count, count));
         html! {
             fieldset.stack {
-                legend.label { (language.say(msg::token_limits_for_temporary_password)) }
+                legend.label { (self.ctx.say(msg::token_limits_for_temporary_password)) }
                 div.pair {
-                    (field("valid_hours", language.say(msg::token_valid_for_at_most), "", None, &self.choice("valid_hours", &periods, &DEFAULT_VALID_HOURS.to_string())))
-                    (field("max_logins", language.say(msg::token_number_logins), "", None, &self.choice("max_logins", &counts, &DEFAULT_MAX_LOGINS.to_string())))
+                    (field("valid_hours", self.ctx.say(msg::token_valid_for_at_most), "", None, &self.choice("valid_hours", &periods, &DEFAULT_VALID_HOURS.to_string())))
+                    (field("max_logins", self.ctx.say(msg::token_number_logins), "", None, &self.choice("max_logins", &counts, &DEFAULT_MAX_LOGINS.to_string())))
                 }
             }
         }
@@ -121,30 +108,30 @@ impl LostForm<'_> {
 
 /// Renders the temporary replacement. Its password is shown only once.
 pub(super) fn replacement_page(
-    language: Language,
+    ctx: &AdminContext,
     replacement: &Replacement,
-    until: &str,
     max_logins: Option<NonZeroU32>,
     back: &str,
 ) -> Html {
     let (serial, is_password) = (&replacement.serial, replacement.token_type == "pw");
+    let until = format_absolute(ctx.language, &ctx.zone, replacement.valid_until);
     let limit = match max_logins.map(NonZeroU32::get) {
         None => String::new(),
-        Some(1) => language.say(msg::token_for_one_login).to_owned(),
-        Some(count) => say!(language, token_for_count_logins, count),
+        Some(1) => ctx.say(msg::token_for_one_login).to_owned(),
+        Some(count) => say!(ctx.language, token_for_count_logins, count),
     };
     let text = if is_password {
-        say!(language, token_password_replaces_code_until, until, limit, serial)
+        say!(ctx.language, token_password_replaces_code_until, until, limit, serial)
     } else {
-        say!(language, token_codes_will_sent_user, until, limit, serial)
+        say!(ctx.language, token_codes_will_sent_user, until, limit, serial)
     };
-    let summary = language.say(msg::token_lost_methods_disabled);
+    let summary = ctx.say(msg::token_lost_methods_disabled);
     html! {
         div.work.person {
-            h1 { (title(language)) }
+            h1 { (ctx.say(msg::token_lost_device)) }
             (Note { tone: Tone::Success, title: summary, text: &text, buttons: None }.banner())
-            @if is_password { (copyable_secret(language, replacement.password.expose())) }
-            p { (button("main", back, None, language.say(msg::common_done))) }
+            @if is_password { (copyable_secret(ctx.language, replacement.password.expose())) }
+            p { (button("main", back, None, ctx.say(msg::common_done))) }
         }
     }
 }
