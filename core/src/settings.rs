@@ -34,7 +34,7 @@ pub use self::duration::{format_duration, parse_duration};
 pub(crate) use self::formats::base_url;
 pub use self::formats::is_network;
 pub use self::formats::{PATH_PROBLEM, has_path, parse_address};
-pub use self::spec::Spec;
+pub use self::spec::{Group, Input, Spec};
 pub use self::table::all;
 pub use self::validate::{check, find, nearest_key, needs_plaintext};
 use self::value_type::FromSetting;

@@ -3,35 +3,10 @@
 use tessera_texts::{Label, Language, msg, say};
 
 use super::table::GROUPS;
-use super::{Spec, ValueType, format_duration};
+use super::{Group, Input, Spec, ValueType, format_duration};
 
 /// The key suffix shared by all challenge lifetime settings.
 const VALIDITY_SUFFIX: &str = "ChallengeValidityTime";
-
-/// The form control of a setting.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Input {
-    Switch,
-    Text,
-    /// Comma-separated IP addresses and networks.
-    Networks,
-    Zone,
-    Language,
-    Lines,
-    /// A write-only value.
-    Secret,
-    /// The usual values, each with its label.
-    Choice(&'static [(&'static str, Label)]),
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct Group {
-    /// The section's anchor on the page.
-    pub id: &'static str,
-    pub name: Label,
-    pub description: Label,
-    pub settings: &'static [Spec],
-}
 
 /// Returns the groups that have fields.
 pub fn groups() -> impl Iterator<Item = &'static Group> {

@@ -2,8 +2,32 @@
 
 use tessera_texts::Label;
 
-use super::form::Input;
 use super::value_type::ValueType;
+
+/// The form control of a setting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Input {
+    Switch,
+    Text,
+    /// Comma-separated IP addresses and networks.
+    Networks,
+    Zone,
+    Language,
+    Lines,
+    /// A write-only value.
+    Secret,
+    /// The usual values, each with its label.
+    Choice(&'static [(&'static str, Label)]),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Group {
+    /// The section's anchor on the page.
+    pub id: &'static str,
+    pub name: Label,
+    pub description: Label,
+    pub settings: &'static [Spec],
+}
 
 #[derive(Clone, Copy, Debug)]
 pub struct Spec {

@@ -6,8 +6,7 @@
 
 use tessera_texts::{Label, msg};
 
-use super::form::{Group, Input};
-use super::spec::{Spec, row};
+use super::spec::{Group, Input, Spec, row};
 use super::value_type::OnWords::{Any, ExactlyTrue, True};
 use super::value_type::ValueType::{self, Duration, Number, Secret, Switch, Text, Unused};
 use super::{Settings, formats, protection, user_lookup};

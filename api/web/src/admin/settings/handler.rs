@@ -9,8 +9,8 @@ use tessera_core::decide::system::settings::{ChangeSettings, ListSettings, Setti
 use tessera_core::decide::system::submission::Submission;
 use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
-use tessera_core::settings::form::{self, Group, Input};
 use tessera_core::settings::masking::{Syntax, secrets};
+use tessera_core::settings::{Group, Input, form};
 use tessera_core::settings::{Spec, check, find, stored_key, stored_value};
 use tessera_texts::msg;
 

@@ -1,7 +1,7 @@
 //! Generates the manual's reference page for settings.
 
 use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY};
-use tessera_core::settings::form::{self, Input};
+use tessera_core::settings::{Input, form};
 use tessera_core::settings::{OnWords, Spec, ValueType, all, stored_value};
 use tessera_texts::Language;
 

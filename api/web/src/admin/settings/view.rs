@@ -3,7 +3,7 @@
 use maud::{Html, html};
 use tessera_core::decide::system::doctor::settings::{public_url_path, unreadable};
 use tessera_core::decision::Refusal;
-use tessera_core::settings::form::{self, Group, Input};
+use tessera_core::settings::{Group, Input, form};
 use tessera_core::settings::{Spec, ValueType, find, has_path, nearest_key, needs_plaintext};
 use tessera_core::time::time_zone::Zone;
 use tessera_texts::{Language, msg, say};
