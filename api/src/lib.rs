@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use tessera_api_http::state::SharedState;
 
-pub use tessera_api_calls::DoctorReport;
+pub use tessera_api_calls::doctor_report;
 pub use tessera_api_http::client_address::{InvalidNetwork, Network};
 pub use tessera_api_http::dispatch::Routes;
 pub use tessera_api_http::rate_limit::Limits;

@@ -43,8 +43,8 @@ fn caller(action: &str) -> Caller {
 }
 
 async fn enroll(nodes: &[Node], tokens: u64) {
-    let (kind, addresses) = (Some(ApplicationKind::Linotp), Some("127.0.0.1".to_owned()));
-    let callers = SetApplication { name: "linotp".to_owned(), kind, addresses, ..SetApplication::default() };
+    let (kind, address) = (Some(ApplicationKind::Linotp), Some(vec!["127.0.0.1".to_owned()]));
+    let callers = SetApplication { name: "linotp".to_owned(), kind, address, ..SetApplication::default() };
     nodes[0].run(callers, caller("system/setApplication")).await.unwrap().unwrap();
     let next = Arc::new(AtomicU64::new(0));
     let mut workers = JoinSet::new();

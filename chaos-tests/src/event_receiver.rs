@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context as _, Result};
 use serde::Deserialize;
-use tessera_client::SinkChange;
+use tessera_client::SetSink;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
@@ -52,14 +52,13 @@ impl EventReceiver {
         let listener = TcpListener::bind("127.0.0.1:0").await.context("failed to bind the event receiver")?;
         let (name, scheme, framing) = match protocol {
             Protocol::Webhook => ("webhook", "http", None),
-            Protocol::Syslog => ("syslog", "tcp", Some("newline".to_owned())),
+            Protocol::Syslog => ("syslog", "tcp", Some(tessera_client::SinkFraming::Newline)),
         };
         let url = Some(format!("{scheme}://{}", listener.local_addr()?));
         let inbox = Inbox::default();
         let receiver = Self { name, task: tokio::spawn(accept(listener, protocol, inbox.clone())), inbox };
-        let change = SinkChange { url, framing, ..SinkChange::default() };
-        wait::until_ok("a sink to be added", async || Ok(client.client().set_sink(name, &change).await?))
-            .await?;
+        let change = SetSink { name: name.to_owned(), url, framing, ..SetSink::default() };
+        wait::until_ok("a sink to be added", async || Ok(client.client().run(&change).await?)).await?;
         Ok(receiver)
     }
 

@@ -49,7 +49,7 @@ impl SnapshotWatch {
 
     async fn request_until(&self, client: &TestClient, condition: impl Fn() -> bool) -> Result<()> {
         let request = wait::until_ok("a snapshot request", async || {
-            let replies = client.client().cluster_snapshot(None).await?;
+            let replies = client.client().run(&tessera_client::TakeSnapshot::default()).await?;
             let failed =
                 replies.iter().find(|reply| self.ids.contains(&reply.node) && reply.problem.is_some());
             ensure!(failed.is_none(), "{failed:?}");

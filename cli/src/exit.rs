@@ -137,6 +137,9 @@ fn hint(error: &ClientError) -> Option<&'static str> {
         Some(ErrorKind::SecondFactorRequired) => {
             Some("; run `tessera login` in a terminal, or use an API key")
         }
+        _ if matches!(error, ClientError::Timeout { .. } | ClientError::Broken { .. }) => {
+            Some("; if the command changes something, the change may still take effect")
+        }
         _ => None,
     }
 }

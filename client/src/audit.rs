@@ -1,7 +1,6 @@
 //! The audit log: queries (`/api/v2/auditlog/`) and exports (`/audit`).
 
 use serde::{Deserialize, Serialize};
-use tessera_proto::AuditStatus;
 
 use crate::backup::Download;
 use crate::client::Client;
@@ -87,16 +86,6 @@ impl Client {
         let mut parameters = vec![("page", page.as_str()), ("pageSize", &size), ("sortOrder", order)];
         parameters.extend(query.filters.iter().map(|(name, pattern)| (name.as_str(), pattern.as_str())));
         self.get("/api/v2/auditlog/", &parameters).await?.into_value()
-    }
-
-    /// Returns the extent of the audit log (`/audit/status`, Tessera only).
-    pub async fn audit_status(&self) -> Result<AuditStatus, ClientError> {
-        self.get("/audit/status", &[]).await?.into_value()
-    }
-
-    /// Returns the PEM public key that verifies audit log signatures (`/audit/key`, Tessera only).
-    pub async fn audit_key(&self) -> Result<Option<String>, ClientError> {
-        self.get("/audit/key", &[]).await?.member("public_key")
     }
 
     /// Exports the audit log from row `from` onwards, including hashes and signatures, as one JSON object per

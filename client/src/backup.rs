@@ -36,11 +36,6 @@ impl Client {
         self.download(&request, "application/vnd.tessera.archive").await
     }
 
-    /// Reports that a backup has just been stored and verified (`/cluster/backup/verified`).
-    pub async fn confirm_backup(&self) -> Result<(), ClientError> {
-        self.post("/cluster/backup/verified", &[]).await.map(|_| ())
-    }
-
     /// Starts a streaming download, and checks that the reply has the expected content type.
     pub(crate) async fn download(
         &self,

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use tessera_proto::{RequestClass, Secret};
 
 use serde_json::Value;
 use zeroize::Zeroizing;
@@ -10,7 +11,7 @@ use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::{self, RawReply, Reply};
 use crate::session::Session;
-use crate::transport::{Access, Parameters, Payload, Request, Retry, Transport, read_body};
+use crate::transport::{Access, Parameters, Payload, Request, Retry, Transport};
 
 /// The HTTP method of a generic call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,7 +62,7 @@ impl Client {
         Self { transport: Arc::new(transport), operation: None, is_strict: false }
     }
 
-    /// Returns a client whose token changes form one operation, which [`Self::restore_tokens`] can undo. `id` has 1 to
+    /// Returns a client whose token changes form one operation, which [`tessera_proto::RestoreTokens`] can undo. `id` has 1 to
     /// 64 letters, digits or `-_.:`.
     #[must_use]
     pub fn in_operation(&self, id: &str) -> Self {
@@ -125,6 +126,12 @@ impl Client {
         let outcome = self.post("/admin/logout", &[]).await;
         *self.transport.session() = None;
         outcome.map(|_| ())
+    }
+
+    /// Changes the password of the logged-in local administrator, which ends their sessions (`/tools/setPassword`).
+    pub async fn change_own_password(&self, current: &Secret, new: &Secret) -> Result<(), ClientError> {
+        let parameters = [("old_password", current.expose()), ("new_password", new.expose())];
+        self.post("/tools/setPassword", &parameters).await.map(drop)
     }
 
     /// Returns the current session with its latest cookies, for example to save it for a later run.
@@ -205,18 +212,18 @@ impl Client {
         self.post(path, &parameters).await
     }
 
-    /// Sends a request with an extended timeout, for calls that may make a resolver list all its users. Fails
-    /// over only if the connection cannot be established.
+    /// Sends a request with an extended timeout, for calls that may make a resolver list all its users.
     pub(crate) async fn slow_call(
         &self,
         method: reqwest::Method,
         path: &str,
         parameters: &Parameters<'_>,
     ) -> Result<Reply, ClientError> {
-        self.send_slow(Request { method, ..Request::post(path, Payload::Parameters(parameters)) }).await
+        let request = Request::post(path, Payload::Parameters(parameters));
+        self.send(&Request { method, class: RequestClass::Listing, ..request }).await
     }
 
-    /// Like [`Self::slow_call`], for a file. The encoded body is zeroized, because the file may contain secrets.
+    /// Like [`Self::slow_call`], for a file.
     pub(crate) async fn slow_upload(
         &self,
         path: &str,
@@ -225,18 +232,12 @@ impl Client {
         content: &[u8],
     ) -> Result<Reply, ClientError> {
         let (content_type, bytes) = upload_body(parameters, file_name, content)?;
-        let bytes = Zeroizing::new(bytes);
-        self.send_slow(Request::post(path, Payload::Body { content_type: &content_type, bytes: &bytes }))
-            .await
+        let request = Request::post(path, Payload::Body { content_type: &content_type, bytes: &bytes });
+        self.send(&Request { class: RequestClass::File, ..request }).await
     }
 
-    async fn send_slow(&self, request: Request<'_>) -> Result<Reply, ClientError> {
-        let path = request.path;
-        let (url, response) = self.transport.start_stream(&request).await?;
-        let (status, headers) = (response.status().as_u16(), response.headers().clone());
-        let body = read_body(&url, path, response).await?;
-        Reply::parse(path, &RawReply { url, status, headers, body, reporting: self.transport.reporting })?
-            .ensure_ok()
+    pub(crate) async fn send(&self, request: &Request<'_>) -> Result<Reply, ClientError> {
+        Reply::parse(request.path, &self.transport.send(request).await?)?.ensure_ok()
     }
 
     async fn send_raw(
@@ -250,8 +251,8 @@ impl Client {
             && READ_ONLY_PREFIXES.iter().any(|prefix| path.starts_with(prefix))
             && path != "/admin/logout";
         let retry = if is_read_only { Retry::Safe } else { Retry::OnlyIfUnsent };
-        let payload = Payload::Parameters(parameters);
-        let request = Request { method, path, payload, access, retry, idempotency_key: None };
+        let request =
+            Request { method, access, retry, ..Request::post(path, Payload::Parameters(parameters)) };
         self.transport.send(&request).await
     }
 
@@ -269,14 +270,14 @@ fn into_text(path: &str, raw: RawReply) -> Result<String, ClientError> {
     String::from_utf8(raw.body).map_err(|_| ClientError::bad_reply(path, "invalid UTF-8"))
 }
 
-/// Builds a multipart file upload, and returns its content type and body.
+/// Builds a multipart file upload, and returns its content type and body. The file may contain secrets.
 pub(crate) fn upload_body(
     parameters: &Parameters<'_>,
     file_name: &str,
     content: &[u8],
-) -> Result<(String, Vec<u8>), ClientError> {
+) -> Result<(String, Zeroizing<Vec<u8>>), ClientError> {
     let boundary = random_boundary()?;
-    let bytes = multipart(&boundary, parameters, file_name, content);
+    let bytes = Zeroizing::new(multipart(&boundary, parameters, file_name, content));
     Ok((format!("multipart/form-data; boundary={boundary}"), bytes))
 }
 

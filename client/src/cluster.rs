@@ -1,12 +1,11 @@
 //! Cluster health, status and membership (Tessera only).
 
 use serde::{Deserialize, Serialize, Serializer};
-use tessera_proto::{JoinToken, SnapshotBegun};
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::transport::{Access, Request, present};
+use crate::transport::{Access, Request};
 
 /// One node's response to `/readyz`.
 #[derive(Debug)]
@@ -116,53 +115,6 @@ fn number_if_possible<S: Serializer>(id: &str, serializer: S) -> Result<S::Ok, S
     match id.parse() {
         Ok(number) => serializer.serialize_u64(number),
         Err(_) => serializer.serialize_str(id),
-    }
-}
-
-/// Membership changes. These calls need an administrator session and return once the change has started; use
-/// [`Client::cluster_status`] to follow its progress.
-impl Client {
-    /// Allocates a node id and join token for a new or replacement node (`/cluster/token`).
-    pub async fn cluster_token(
-        &self,
-        replaces: Option<u64>,
-        lifetime_seconds: Option<u64>,
-    ) -> Result<JoinToken, ClientError> {
-        let (replaces, lifetime) =
-            (replaces.map(|id| id.to_string()), lifetime_seconds.map(|seconds| seconds.to_string()));
-        let parameters = present(&[("replaces", replaces.as_deref()), ("lifetime", lifetime.as_deref())]);
-        self.post("/cluster/token", &parameters).await?.into_value()
-    }
-
-    /// Removes a member permanently (`/cluster/remove`).
-    ///
-    /// # Errors
-    /// Fails on a transport error, or if the server refuses because the cluster would lose quorum.
-    pub async fn cluster_remove(&self, node: u64) -> Result<(), ClientError> {
-        self.post("/cluster/remove", &[("node", &node.to_string())]).await.map(drop)
-    }
-
-    /// Removes and shuts down the node that receives the request (`/cluster/leave`), and returns its id. The client
-    /// should be configured with that node's URL only.
-    pub async fn cluster_leave(&self) -> Result<u64, ClientError> {
-        self.post("/cluster/leave", &[]).await?.member("node")
-    }
-
-    /// Like [`Client::cluster_leave`], but the node remains a member until it receives SIGTERM.
-    pub async fn cluster_leave_on_stop(&self) -> Result<(), ClientError> {
-        self.post("/cluster/leave", &[("on_stop", "true")]).await.map(drop)
-    }
-
-    /// Transfers leadership to a member (`/cluster/transfer`) and waits for the transfer to complete. Returns the
-    /// elapsed time in milliseconds.
-    pub async fn cluster_transfer(&self, node: u64) -> Result<u64, ClientError> {
-        self.post("/cluster/transfer", &[("node", &node.to_string())]).await?.member("milliseconds")
-    }
-
-    /// Triggers a snapshot on one or all members (`/cluster/snapshot`).
-    pub async fn cluster_snapshot(&self, node: Option<u64>) -> Result<Vec<SnapshotBegun>, ClientError> {
-        let node = node.map(|node| node.to_string());
-        self.post("/cluster/snapshot", &present(&[("node", node.as_deref())])).await?.into_value()
     }
 }
 

@@ -1,6 +1,6 @@
-//! Consistency checks: comparing the nodes' states and verifying a node's audit log (Tessera only).
+//! Verifies the audit log of one node (Tessera only).
 
-use tessera_proto::{AuditGap, AuditVerification, HistoryCheck, StateComparison};
+use tessera_proto::{AuditGap, AuditVerification, HistoryCheck};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -8,16 +8,6 @@ use crate::reply::Reply;
 use crate::transport::{Payload, Request, Retry};
 
 impl Client {
-    /// Compares the states of all nodes at a new checkpoint, waiting at most `limit_seconds`.
-    pub async fn compare_states(&self, limit_seconds: u64) -> Result<StateComparison, ClientError> {
-        let path = "/cluster/compare";
-        let limit = limit_seconds.to_string();
-        let parameters = [("limit", limit.as_str())];
-        // Safe to retry: at worst, an extra checkpoint is created.
-        let request = Request { retry: Retry::Safe, ..Request::post(path, Payload::Parameters(&parameters)) };
-        Reply::parse(path, &self.transport().send(&request).await?)?.ensure_ok()?.into_value()
-    }
-
     /// Verifies the audit log on the node at `url`, starting at row `from`. Each call covers a few thousand
     /// rows. The URL must belong to the same cluster, because the session cookie is sent to it.
     /// The log's recorded gaps are returned separately, and are no fault.

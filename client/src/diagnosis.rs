@@ -7,7 +7,8 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::transport::present;
-use crate::user::UserRef;
+use crate::user::UserParameters as _;
+use tessera_proto::UserRef;
 
 /// An explanation of whether a user can log in and, if not, why.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]

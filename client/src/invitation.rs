@@ -4,10 +4,10 @@ use tessera_proto::TokenLink;
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::reply::Reply;
 use crate::transport::present;
-use crate::user::UserRef;
+use crate::user::UserParameters as _;
 use tessera_proto::Secret;
+use tessera_proto::UserRef;
 
 /// The parameters of an enrollment invitation.
 #[derive(Debug, Clone, Default)]
@@ -37,14 +37,8 @@ impl Client {
         Ok(self.completed(self.post("/admin/invite", &parameters).await?.into_value()?))
     }
 
-    /// Takes a new administrator's enrollment link from a reply.
-    pub(crate) fn take_link(&self, reply: &mut Reply) -> Result<Option<TokenLink>, ClientError> {
-        let link = reply.detail.take().map(serde_json::from_value).transpose();
-        Ok(link.map_err(|_| reply.invalid("`detail` is not a link"))?.map(|link| self.completed(link)))
-    }
-
     /// A cluster without a public URL returns only the path.
-    fn completed(&self, mut invitation: TokenLink) -> TokenLink {
+    pub(crate) fn completed(&self, mut invitation: TokenLink) -> TokenLink {
         if let Some(url) = self.first_url().filter(|_| invitation.link.expose().starts_with('/')) {
             invitation.link =
                 Secret::new(format!("{}{}", url.trim_end_matches('/'), invitation.link.expose()));

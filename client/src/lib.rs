@@ -1,9 +1,9 @@
 //! A typed, asynchronous client for the LinOTP-compatible web API of a single server or a cluster.
 //!
-//! The CLI, the PAM module, the chaos tests and the load generator use this crate. The replies of Tessera's own
-//! endpoints are the server's types, from `tessera-proto`. LinOTP's have types here, because the client must also work with
-//! LinOTP, and shared types would hide incompatibilities.
-//! Those are parsed leniently: unknown fields are ignored and missing fields get defaults.
+//! The CLI, the PAM module, the chaos tests and the load generator use this crate. Tessera's own operations are
+//! the structs of `tessera-proto`, which [`Client::run`] sends. LinOTP's calls have methods and types here, because the client
+//! must also work with LinOTP, and shared types would hide incompatibilities.
+//! Their replies are parsed leniently: unknown fields are ignored and missing fields get defaults.
 //!
 //! # Failover and retries
 //!
@@ -27,51 +27,35 @@
 //!
 //! # Where to start reading
 //!
-//! Start with [`ClientBuilder`] and [`Client`]. `transport.rs` implements the rules above, and each API area
-//! has its own module.
+//! Start with [`ClientBuilder`] and [`Client`]. `transport.rs` implements the rules above, and each area of
+//! LinOTP's API has its own module.
 
 #![forbid(unsafe_code)]
 
-mod admin_accounts;
-mod application;
-mod application_change;
 mod audit;
 mod backup;
-mod block;
 mod builder;
 mod client;
 mod cluster;
-mod cluster_keys;
 mod config;
-mod config_history;
 mod consistency;
 mod diagnosis;
-mod doctor;
-mod end_sessions;
 mod error;
 mod error_kind;
-mod group;
 mod impact;
 mod import_preview;
 mod invitation;
-mod leavers;
 mod lenient;
+mod lost_rights;
 pub mod migration;
 mod next_otps;
+mod operation;
 mod policy;
-mod protection;
 mod provider;
-mod radius;
 mod realm;
-mod replace_resolver;
 mod reply;
 mod resolver;
-mod role;
-mod rollout;
-mod self_enrollment;
 mod session;
-mod signing_keys;
-mod sink;
 mod subscription;
 mod tls;
 mod token;
@@ -80,37 +64,28 @@ mod token_import;
 mod token_list;
 mod token_lookup;
 mod transport;
-mod undo;
 mod user;
 mod validate;
 pub mod wire;
 
-pub use application_change::ApplicationChange;
 pub use audit::{AuditPage, AuditQuery, AuditRecord};
 pub use backup::Download;
 pub use builder::ClientBuilder;
 pub use client::{Client, Method};
 pub use cluster::{ClusterStatus, NodeHealth, NodeStatus};
-pub use cluster_keys::KeySwitch;
-pub use config_history::{ConfigChangeOptions, RollbackTarget};
 pub use diagnosis::{DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, UnfamiliarFailures};
-pub use doctor::{DoctorReport, Finding, Severity};
 pub use error::ClientError;
 pub use error_kind::ErrorKind;
 pub use impact::DraftChange;
 pub use import_preview::PreviewedToken;
 pub use invitation::InviteRequest;
+pub use lost_rights::PolicyChange;
 pub use next_otps::DueOtp;
 pub use policy::{ExplainedPolicy, Policy, PolicyAnswer, PolicyFilter, PolicyQuestion};
 pub use provider::{NewProvider, Provider, ProviderType};
-pub use radius::RadiusClientChange;
 pub use realm::Realm;
-pub use replace_resolver::ReplaceMode;
 pub use resolver::{Resolver, ResolverCheck, ResolverDetail, ResolverReport, passwd_resolver_spec};
-pub use role::{PolicyChange, Role};
-pub use rollout::{InvitationOptions, UserFilter, UserStatusQuery};
 pub use session::Session;
-pub use sink::SinkChange;
 pub use tessera_proto::*;
 pub use tls::tls_config;
 pub use token::{InitRequest, InitResult, LostDeviceOptions, LostToken, TokenSelector};
@@ -119,6 +94,5 @@ pub use token_import::{ImportLine, ImportRow, UnlistedRows};
 pub use token_list::{ShowRequest, TokenPage, TokenRow};
 pub use token_lookup::{OtpMoment, OtpOwner, TokenChallenge};
 pub use transport::UrlChoice;
-pub use undo::UndoFilter;
-pub use user::{ImportedUsers, UserPage, UserQuery, UserRef, UserRow};
+pub use user::{ImportedUsers, UserPage, UserQuery, UserRow};
 pub use validate::{Challenge, CheckRequest, TransactionStatus, Verdict};

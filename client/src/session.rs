@@ -21,9 +21,9 @@ pub struct Session {
     /// there first.
     #[serde(default)]
     pub url: String,
-    #[serde(with = "secret::plain")]
+    #[serde(serialize_with = "secret::plain")]
     access_token: Secret,
-    #[serde(with = "secret::plain")]
+    #[serde(serialize_with = "secret::plain")]
     csrf_token: Secret,
 }
 

@@ -10,8 +10,9 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::Reply;
-use crate::user::UserRef;
+use crate::user::UserParameters as _;
 use tessera_proto::Secret;
+use tessera_proto::UserRef;
 
 const SEED_PREFIX: &str = "seed://";
 

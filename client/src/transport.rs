@@ -10,6 +10,7 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use reqwest::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderValue};
 use reqwest::{Method, Response};
+use tessera_proto::RequestClass;
 
 use crate::error::ClientError;
 use crate::reply::{RawReply, Reply, Reporting, check_status};
@@ -22,6 +23,8 @@ const UNREACHABLE_BACKOFF: Duration = Duration::from_secs(3);
 /// A node that has not responded after this long may be frozen, so a retryable request is also sent to the
 /// next node.
 const HEDGE_DELAY: Duration = Duration::from_secs(2);
+/// How much longer than the server the client waits, so that it gets the reply that says what happened.
+const REPLY_MARGIN: Duration = Duration::from_secs(5);
 /// Pause between rounds of connection attempts.
 const CONNECT_RETRY_DELAY: Duration = Duration::from_millis(500);
 /// The content type of a line-delimited JSON reply.
@@ -85,6 +88,8 @@ pub(crate) struct Request<'a> {
     pub(crate) access: Access,
     pub(crate) retry: Retry,
     pub(crate) idempotency_key: Option<&'a str>,
+    /// A class with a timeout of its own overrides the client's.
+    pub(crate) class: RequestClass,
 }
 
 impl<'a> Request<'a> {
@@ -96,7 +101,15 @@ impl<'a> Request<'a> {
     /// Builds an authenticated request that changes state.
     pub(crate) fn post(path: &'a str, payload: Payload<'a>) -> Self {
         let (access, retry) = (Access::Session, Retry::OnlyIfUnsent);
-        Self { method: Method::POST, path, payload, access, retry, idempotency_key: None }
+        Self {
+            method: Method::POST,
+            path,
+            payload,
+            access,
+            retry,
+            idempotency_key: None,
+            class: RequestClass::Form,
+        }
     }
 }
 
@@ -176,7 +189,9 @@ impl Transport {
 
     async fn send_with_failover(&self, request: &Request<'_>) -> Result<RawReply, ClientError> {
         let retryable = request.retry == Retry::Safe || request.idempotency_key.is_some();
-        let hedge_delay = if retryable { HEDGE_DELAY } else { STREAM_TIMEOUT };
+        // A listing is slow on every node.
+        let hedge_delay =
+            if retryable && request.class == RequestClass::Form { HEDGE_DELAY } else { STREAM_TIMEOUT };
         // Set once a reply starts to arrive, so that a long reply does not trigger a hedged request.
         let reply_started = AtomicBool::new(false);
         let (mut order, mut in_flight) = (self.failover_order().into_iter(), FuturesUnordered::new());
@@ -325,6 +340,9 @@ impl Transport {
         let mut builder = self.http.request(request.method.clone(), target);
         if let Some((content_type, bytes)) = body {
             builder = builder.header(CONTENT_TYPE, content_type).body(bytes);
+        }
+        if let Some(limit) = request.class.timeout() {
+            builder = builder.timeout(limit + REPLY_MARGIN);
         }
         if let Some(key) = request.idempotency_key {
             builder = builder.header("Idempotency-Key", key);

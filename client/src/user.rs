@@ -1,6 +1,7 @@
 //! User references, user listing and user imports.
 
 use std::collections::BTreeMap;
+use tessera_proto::UserRef;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -10,29 +11,13 @@ use crate::error::ClientError;
 use crate::lenient;
 use crate::transport::present;
 
-/// Identifies a user in a request.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct UserRef {
-    /// Login name. Append `@realm` if `realm` is absent and the user is not in the default realm.
-    pub login: String,
-    /// The realm in which to look up the user.
-    pub realm: Option<String>,
-    /// Resolver (`resConf`).
-    pub resolver: Option<String>,
+/// The parameters that select a user in LinOTP's calls.
+pub(crate) trait UserParameters {
+    fn parameters(&self) -> Vec<(&str, &str)>;
 }
 
-impl UserRef {
-    /// Refers to a user by login name, optionally with `@realm`.
-    pub fn new(login: impl Into<String>) -> Self {
-        Self { login: login.into(), ..Self::default() }
-    }
-
-    /// Refers to a user in the given realm.
-    pub fn in_realm(login: impl Into<String>, realm: impl Into<String>) -> Self {
-        Self { login: login.into(), realm: Some(realm.into()), resolver: None }
-    }
-
-    pub(crate) fn parameters(&self) -> Vec<(&str, &str)> {
+impl UserParameters for UserRef {
+    fn parameters(&self) -> Vec<(&str, &str)> {
         present(&[
             ("user", Some(self.login.as_str())),
             ("realm", self.realm.as_deref()),

@@ -22,6 +22,7 @@ pub mod decision;
 pub mod import;
 pub mod local_host;
 pub mod message;
+pub mod operation;
 pub mod policy;
 pub mod record;
 pub mod resolver;
@@ -33,3 +34,5 @@ pub mod time;
 pub mod token;
 pub mod upgrade;
 pub mod user;
+
+pub use tessera_proto::named_enum;

@@ -64,8 +64,8 @@ pub use admin_grants::{
 };
 pub use api_key::ApiKeyV1;
 pub use application::{
-    ApplicationKeyV1, ApplicationKind, ApplicationV1, ApplicationV2, ApplicationV3, ConnectionV1,
-    FirstFactor, GroupReplyV1, WordingV1,
+    ApplicationKeyV1, ApplicationOption, ApplicationV1, ApplicationV2, ApplicationV3, ConnectionV1,
+    GroupReplyV1,
 };
 pub use audit_gap::AuditGapV1;
 pub(crate) use challenge::root_transaction_id as transaction_root;
@@ -93,7 +93,7 @@ pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use notice::{NoticeV1, TokenEvent};
 pub use oidc::{
     AuthorizationV1, OidcClientV1, OidcOptionsV1, OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor,
-    RefreshGrantV1, RotationV1, ScopesV1, SigningAlgorithm, SigningKeyV1, SubjectHolder,
+    RefreshGrantV1, RotationV1, ScopesV1, SigningKeyV1, SubjectHolder,
 };
 pub use ownership::{RequiredFactorV1, TokenIssuer, TokenTrustV1, TrustLevel};
 pub use person::{AbsenceV1, BlockV1, BlocksV1, DepartureV1, Recognition};
@@ -105,15 +105,16 @@ pub use protection::{
 pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1};
 pub use resolver_history::{AccountMoveV1, MovedAccountV1, ResolverHistoryV1, SuccessionV1};
 pub use session::{SessionStage, SessionV1};
-pub use sink::{
-    SinkCursorV1, SinkFailureV1, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1, SyslogOptions,
+pub use sink::{SinkCursorV1, SinkFailureV1, SinkFilterV1, SinkSecret, SinkV1, SyslogOptions};
+pub use tessera_proto::{
+    ApplicationKind, FirstFactor, SigningAlgorithm, SinkFormat, SinkFraming, UndoAction,
 };
 pub use token::{
     AutoResync, CREDENTIAL_ID, ForeignPin, InfoValue, OtpSkipV1, PAIRING_STATE_KEY, Pin, TokenInfo,
     TokenType, TokenV1, UNVERIFIED_KEY, UsageV1, UsedOtpsV1, WAS_PAIRED_KEY,
 };
 pub use token_view::{InfoHead, NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
-pub use undo::{OperationV1, UndoAction, UndoEntryV1, UndoStatus};
+pub use undo::{OperationV1, UndoEntryV1, UndoStatus};
 
 /// A record. Cloning is cheap because the contents are shared.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -239,23 +240,6 @@ impl IndexKey {
 }
 
 impl Record {
-    /// Chooses the shortest form that can hold the application.
-    #[must_use]
-    pub fn application(mut base: ApplicationV1) -> Self {
-        let options = base.connection.oidc.as_mut().map(|client| std::mem::take(&mut client.options));
-        let (options, prompts_for_otp) =
-            (options.unwrap_or_default(), std::mem::take(&mut base.prompts_for_otp));
-        let wording = std::mem::take(&mut base.wording);
-        if wording != WordingV1::default() {
-            let base = ApplicationV2 { base, options, prompts_for_otp };
-            Self::ApplicationV3(Arc::new(ApplicationV3 { base, wording }))
-        } else if prompts_for_otp || options != OidcOptionsV1::default() {
-            Self::ApplicationV2(Arc::new(ApplicationV2 { base, options, prompts_for_otp }))
-        } else {
-            Self::Application(Arc::new(base))
-        }
-    }
-
     /// Returns a session or link in any of its stored forms, and its proof if that was recorded.
     #[must_use]
     pub fn into_session(self) -> Option<(UserSession, Option<SessionProofV1>)> {

@@ -13,6 +13,8 @@ pub mod url_password;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
+pub use tessera_proto::Secret as SecretText;
+pub(crate) use tessera_proto::secret::plain;
 
 use aes_gcm::aead::{Aead, Payload};
 use aes_gcm::{Aes256Gcm, KeyInit, Nonce};
@@ -21,64 +23,12 @@ use hmac::{Hmac, Mac};
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 use subtle::ConstantTimeEq;
-use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
+use zeroize::Zeroizing;
 
 use crate::text::deserializers;
 
 /// Name of the cluster secret that signs session tokens.
 pub const SIGNING_KEY_NAME: &str = "jwt";
-
-/// A plaintext password, PIN or seed. It is zeroized on drop, never printed, and compared in constant time.
-#[derive(Clone, Default, Zeroize, ZeroizeOnDrop)]
-pub struct SecretText(String);
-
-impl SecretText {
-    #[must_use]
-    pub const fn new(text: String) -> Self {
-        Self(text)
-    }
-
-    /// Returns the plaintext. The caller must keep it out of logs, errors and records.
-    #[must_use]
-    pub fn expose(&self) -> &str {
-        &self.0
-    }
-}
-
-impl From<&str> for SecretText {
-    fn from(text: &str) -> Self {
-        Self(text.to_owned())
-    }
-}
-
-impl PartialEq for SecretText {
-    fn eq(&self, other: &Self) -> bool {
-        constant_time_eq(self.0.as_bytes(), other.0.as_bytes())
-    }
-}
-
-impl Eq for SecretText {}
-
-impl fmt::Debug for SecretText {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("SecretText")
-    }
-}
-
-/// Serializes a secret as plaintext, for structures that are encrypted as a whole.
-pub(crate) mod as_plaintext {
-    use serde::{Deserialize as _, Deserializer, Serializer};
-
-    use super::SecretText;
-
-    pub(crate) fn serialize<S: Serializer>(text: &SecretText, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(text.expose())
-    }
-
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<SecretText, D::Error> {
-        String::deserialize(deserializer).map(SecretText::new)
-    }
-}
 
 /// Compares two byte strings in constant time. Only their lengths affect the timing.
 #[must_use]

@@ -6,7 +6,6 @@ pub mod charset;
 pub mod csv_injection;
 pub mod deserializers;
 pub mod localized;
-mod named_enum;
 pub mod percent;
 pub mod shell;
 pub(crate) mod suggestion;

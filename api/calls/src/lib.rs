@@ -5,13 +5,13 @@
 //!
 //! # Adding an endpoint
 //!
-//! 1. Write the handler in a file named after the URL, such as `linotp/<controller>/<endpoint>.rs`, or in `tessera/` if
-//!    LinOTP has no such call. Rules about tokens or policies belong to a request type in `core/src/decide/`. Code that
-//!    the web UI also needs goes to `api/ops`.
-//! 2. Describe it for `/openapi.json` next to the handler; `api/http/src/endpoint_doc.rs` has the vocabulary. The types
-//!    of the reply derive `JsonSchema` and need unique names. Mark an upload or a listing with `.upload()` or
-//!    `.listing()` on its `Doc`. A debug build panics when a handler reads a parameter that is not described.
-//! 3. Add a line with the required permission to the API's `routes!` table, and its action to
+//! 1. Describe a call of Tessera's own as an operation in `client/proto`, and write its handler in `tessera/`. The handler
+//!    takes the operation and returns its reply. Rules about tokens or policies belong to a request type in
+//!    `core/src/decide/`. Code that the web UI also needs goes to `api/ops`.
+//! 2. A call of another product's API reads its parameters itself, in a file named after the URL, such as
+//!    `linotp/<controller>/<endpoint>.rs`. Describe it next to the handler; `api/http/src/endpoint_doc.rs` has the
+//!    vocabulary. A debug build panics when a handler reads a parameter that is not described.
+//! 3. Add a line with the required permission to the API's `routes.rs`, and its action to
 //!    `core/src/audit/action/table.rs`. A debug build panics on a route or an audit row that this table lacks.
 //! 4. Say who may call it in `api/tests/it/rights/table.txt`, and add its most expensive request to the memory test's
 //!    `memory_calls.txt`. If it writes, add it to the model test (`api/tests/it/model.rs`).
@@ -24,7 +24,7 @@ mod tessera;
 
 use tessera_api_http::router::RouteTable;
 
-pub use self::tessera::doctor::DoctorReport;
+pub use self::tessera::doctor::doctor_report;
 
 /// Adds the endpoints of all APIs.
 pub fn routes(table: RouteTable) -> RouteTable {

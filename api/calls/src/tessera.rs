@@ -1,6 +1,9 @@
 //! Tessera's own API: the cluster, administrators, API keys and configuration checks.
 
 mod admins;
+mod applications;
+mod audit;
+mod block;
 mod blocked_sources;
 mod cluster;
 mod config;
@@ -13,6 +16,8 @@ mod leavers;
 mod login_stats;
 mod lost_rights;
 mod migration;
+mod radius_clients;
+mod replace_resolver;
 pub(crate) mod routes;
 mod self_enrollment;
 mod sinks;

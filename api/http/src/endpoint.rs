@@ -1,19 +1,12 @@
 //! Route metadata: methods, access rules and request limits.
 
-use std::time::Duration;
-
 use http::{HeaderValue, Method};
 use tessera_core::decide::rights::Right;
 use tessera_core::policy::catalogue::Action;
 use tessera_core::policy::catalogue::access::SystemRight;
 
-use crate::endpoint_doc::{Doc, RequestClass};
+use crate::endpoint_doc::Doc;
 use crate::metrics::EndpointMetrics;
-
-const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3600);
-/// The timeout for HTTP requests that list a resolver's users. It is longer than the node's internal timeout for such a
-/// listing.
-const LISTING_TIMEOUT: Duration = Duration::from_secs(70);
 
 /// The HTTP methods that an endpoint accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,16 +96,6 @@ pub struct Endpoint {
     /// Whether the path has parameters such as `{serial}`.
     pub(crate) has_path_params: bool,
     pub metrics: EndpointMetrics,
-}
-
-impl RequestClass {
-    pub(crate) const fn timeout(self, default: Duration) -> Duration {
-        match self {
-            Self::Form => default,
-            Self::File => UPLOAD_TIMEOUT,
-            Self::Listing => LISTING_TIMEOUT,
-        }
-    }
 }
 
 /// Any administrator, regardless of permissions.

@@ -1,4 +1,5 @@
-//! Endpoint descriptions for `/openapi.json`. Each is defined next to its handler and required by the route table:
+//! Endpoint descriptions for `/openapi.json`. An operation of `tessera-proto` describes itself. Any other endpoint, such as
+//! LinOTP's, has a description next to its handler, which the route table requires:
 //!
 //! ```ignore
 //! pub(crate) const TOTP_LOOKUP: Doc = Doc::new("Looks up a TOTP code.", &[value::<bool>()])
@@ -15,7 +16,8 @@ use std::borrow::Cow;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 
-pub use self::ParamType::{File, Flag, List, Number, OneOf, Secret, Text};
+pub use tessera_proto::ParamType::{File, Flag, List, Number, OneOf, Secret, Text};
+pub use tessera_proto::{Param, ParamLocation, ParamType, RequestClass};
 
 pub type SchemaFn = fn(&mut SchemaGenerator) -> Schema;
 
@@ -39,50 +41,6 @@ pub struct Doc {
     /// Whether the endpoint supports `Idempotency-Key`.
     pub idempotent: bool,
     pub class: RequestClass,
-}
-
-/// Determines an endpoint's body size limit and timeout.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RequestClass {
-    /// An ordinary request.
-    Form,
-    /// A file upload from an authenticated client.
-    File,
-    /// An ordinary request with a longer timeout, because it may have to list all users of a resolver.
-    Listing,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct Param {
-    pub name: &'static str,
-    pub kind: ParamType,
-    pub location: ParamLocation,
-    pub required: bool,
-    pub description: &'static str,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ParamLocation {
-    /// In the query string, the form or the JSON object.
-    QueryOrBody,
-    Path,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub enum ParamType {
-    Text,
-    /// A password, PIN, seed or OTP.
-    Secret,
-    /// A non-negative integer.
-    Number,
-    /// `true` or `false` (also `1`, `yes`, `0`, `no`).
-    Flag,
-    /// The parameter must be one of the listed values.
-    OneOf(&'static [&'static str]),
-    /// An array in JSON, a repeated `name[]` in a form, or a single string.
-    List,
-    /// An uploaded file.
-    File,
 }
 
 /// A reply format.

@@ -11,6 +11,8 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
+use tessera_core::operation;
+use tessera_proto::{Operation, Param, ParamType};
 
 use percent_encoding::percent_decode_str;
 use tessera_core::decide::directory::user::UserParams;
@@ -202,10 +204,14 @@ impl Params {
     /// Moves a secret out of the parameters, so that no extra copy of the plaintext is made. The parameter stays,
     /// with an empty value.
     pub fn take_secret(&mut self, name: &str) -> Option<SecretText> {
+        self.take_text(name).map(SecretText::new)
+    }
+
+    fn take_text(&mut self, name: &str) -> Option<String> {
         let (_, value) = self.entries.iter_mut().find(|(known, _)| known == name)?;
         match value {
-            Value::Text(text) => Some(SecretText::new(std::mem::take(text))),
-            Value::List(list) => list.first_mut().map(|text| SecretText::new(std::mem::take(text))),
+            Value::Text(text) => Some(std::mem::take(text)),
+            Value::List(list) => list.first_mut().map(std::mem::take),
         }
     }
 
@@ -228,6 +234,21 @@ impl Params {
             Some(Value::Text(text)) if !text.is_empty() => vec![text.clone()],
             Some(Value::Text(_)) | None => Vec::new(),
         }
+    }
+
+    /// Reads an operation. Its secrets are moved out of the parameters.
+    pub fn parse<O: Operation>(&mut self) -> Result<O, Refusal> {
+        operation::read(|&Param { name, kind, .. }| match kind {
+            ParamType::Secret => self.take_text(name).map(Into::into),
+            ParamType::Text | ParamType::File => self.text(name).map(Into::into),
+            // A form sends an empty element for a list that may have none.
+            ParamType::List => self
+                .has(name)
+                .then(|| self.list(name).into_iter().filter(|text| !text.trim().is_empty()).collect()),
+            // A bare `dry_run` must not apply the change.
+            ParamType::Flag if name == "dry_run" && self.text(name) == Some("") => Some(true.into()),
+            ParamType::Flag | ParamType::Number | ParamType::OneOf(_) => self.non_empty(name).map(Into::into),
+        })
     }
 
     /// Parses a boolean. An empty parameter is treated as absent.
@@ -264,6 +285,12 @@ impl Params {
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
+}
+
+/// Returns a parameter of an operation unless it is empty, which is how a form leaves one out.
+#[must_use]
+pub fn filled(text: Option<String>) -> Option<String> {
+    text.filter(|text| !text.is_empty())
 }
 
 /// Builds an invalid-parameter error. Never echoes the value, which may be a secret.

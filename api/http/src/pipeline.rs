@@ -91,7 +91,7 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
     let page_request =
         endpoint.is_page.then(|| PageRequest::from_request(&request, &id, &shared.node.configuration()));
     let (begin, _in_flight) = (Instant::now(), shared.metrics.track_in_flight());
-    let limit = endpoint.doc.class.timeout(shared.settings.request_timeout);
+    let limit = endpoint.doc.class.timeout().unwrap_or(shared.settings.request_timeout);
     let timeout = Arc::<RequestTimeout>::default();
     let is_pam_module = is_pam_module(request.headers());
     let incoming = (request, peer, id, page_request.clone().unwrap_or_default());

@@ -13,17 +13,19 @@ use futures::future::BoxFuture;
 use http::header::{HeaderValue, LOCATION};
 use http::{Request, StatusCode, Uri};
 use tessera_core::audit::action::AuditAction;
+use tessera_core::decision::Refusal;
+use tessera_proto::{Description, Operation, Verb};
 use tower::service_fn;
 
 use crate::call::Call;
 use crate::csrf;
 use crate::dispatch::{Routes, serve_route};
 use crate::endpoint::{ADMIN_CHECKED_IN_HANDLER, Access, Endpoint, Methods};
-use crate::endpoint_doc::{Content, Doc};
+use crate::endpoint_doc::{Content, Doc, value};
 use crate::error::Failure;
 use crate::pipeline::{Handler, Route};
 use crate::rate_limit;
-use crate::reply::{Reply, ReplyOutcome, accepts_problem, not_found};
+use crate::reply::{self, Reply, ReplyOutcome, accepts_problem, not_found};
 use crate::request_id::{self, RequestId};
 use crate::state::SharedState;
 
@@ -55,6 +57,10 @@ fn page_handler(handler: impl HandlerFn) -> Handler {
     Box::new(move |call| handler.handle(csrf::strip_forged_action(call)))
 }
 
+fn refuse(refusal: Refusal) -> BoxFuture<'static, Result<Reply, Failure>> {
+    Box::pin(std::future::ready(Err(refusal.into())))
+}
+
 /// A route table under construction.
 pub struct RouteTable {
     pub shared: Arc<SharedState>,
@@ -77,6 +83,33 @@ impl RouteTable {
     ) -> Self {
         let spec = RouteSpec { path, methods, access, doc };
         self.add_route(spec, Box::new(move |call| handler.handle(call)), false)
+    }
+
+    /// Adds an operation, whose struct gives the route and the description.
+    pub fn operation<O: Operation, F>(self, access: Access, handler: fn(Call, O) -> F) -> Self
+    where
+        F: Future<Output = Result<O::Reply, Failure>> + Send + 'static,
+    {
+        let handler = move |call, operation| handler(call, operation).map(|result| result.map(reply::value));
+        self.operation_at(O::ROUTE, access, const { &[value::<O::Reply>()] }, handler)
+    }
+
+    /// Adds an operation whose handler builds the reply, because that has more than a value.
+    pub fn operation_at<O: Operation, F>(
+        self,
+        route: tessera_proto::Route,
+        access: Access,
+        replies: &'static [Content],
+        handler: impl Fn(Call, O) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Result<Reply, Failure>> + Send + 'static,
+    {
+        let handler: Handler = Box::new(move |mut call| match call.params.parse() {
+            Ok(operation) => Box::pin(handler(call, operation)),
+            Err(refusal) => refuse(refusal),
+        });
+        self.add_route(RouteSpec::of_operation(route, access, O::description(), replies), handler, false)
     }
 
     /// Adds a UI page. Pages are omitted from `/openapi.json`.
@@ -177,6 +210,30 @@ pub struct RouteSpec {
     pub methods: Methods,
     pub access: Access,
     pub doc: &'static Doc,
+}
+
+impl RouteSpec {
+    fn of_operation(
+        route: tessera_proto::Route,
+        access: Access,
+        description: &'static Description,
+        replies: &'static [Content],
+    ) -> Self {
+        let methods = match route.verb {
+            Verb::Get => Methods::Get,
+            Verb::Any => Methods::Any,
+            Verb::Post => Methods::Post,
+        };
+        // A node builds its route table once.
+        let params = vec![description.params.as_slice()].leak();
+        let doc = Doc::new(description.summary, replies).notes(description.notes).with_params(params);
+        Self {
+            path: route.path,
+            methods,
+            access,
+            doc: Box::leak(Box::new(Doc { class: route.class, ..doc })),
+        }
+    }
 }
 
 /// The placeholder description for pages, which accept any form field.

@@ -19,9 +19,8 @@ pub fn node_param(call: &Call) -> Result<u64, Failure> {
 }
 
 /// Switches to the requested key. Returns the old and new key IDs.
-pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
+pub async fn rotate_key(call: &Call, requested: Option<u32>) -> Result<(KeyId, KeyId), Failure> {
     let node = &call.shared.node;
-    let requested: Option<u32> = call.params.number("key")?;
     let to = requested.map_or_else(|| node.newest_key(), KeyId);
     node.check_key_on_all_nodes(to)
         .await

@@ -7,18 +7,8 @@ use tessera_core::decide::system::policy::SetPolicy;
 use tessera_core::decide::system::strict::Checked;
 use tessera_core::decision::Refusal;
 
-pub fn change_options(params: &Params) -> Result<ChangeOptions, Refusal> {
-    Ok(ChangeOptions {
-        // A bare `dry_run` must not apply the change.
-        dry_run: params.flag("dry_run")?.unwrap_or(params.has("dry_run")),
-        enforce: params.flag("enforce")?.unwrap_or(false),
-        orphan_tokens: params.flag("orphan_tokens")?.unwrap_or(false),
-        expected_version: params.number("expected_version")?,
-    })
-}
-
-pub fn rollback_target(params: &Params) -> Result<RollbackTarget, Refusal> {
-    match (params.number("version")?, params.number("undo")?) {
+pub fn rollback_target(request: &tessera_proto::RollbackConfig) -> Result<RollbackTarget, Refusal> {
+    match (request.version, request.undo) {
         (Some(version), None) => Ok(RollbackTarget::Version(version)),
         (None, Some(change)) => Ok(RollbackTarget::Undo(change)),
         (None, None) => Err(Refusal::Usage("version, undo")),

@@ -1,32 +1,30 @@
 //! Starts and changes invitation jobs.
 
 use std::sync::Arc;
+use tessera_proto as proto;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
 use tessera_core::decide::rollout::invitations::{ChangeInvitationJob, JobChange, StartInvitations};
-use tessera_core::decision::Refusal;
 use tessera_core::record::{InvitationJobV1, InvitationOptionsV1, TokenType};
 
-use crate::user_status::read_filter;
+use crate::user_status::filter;
 
-pub fn read_options(params: &Params) -> Result<InvitationOptionsV1, Refusal> {
+#[must_use]
+pub fn options(sent: &proto::StartInvitations) -> InvitationOptionsV1 {
     let defaults = InvitationOptionsV1::default();
-    let find_type =
-        |name: &str| TokenType::find(name).ok_or_else(|| Refusal::UnknownTokenType(name.to_owned()));
-    Ok(InvitationOptionsV1 {
-        token_type: params.non_empty("type").map_or(Ok(defaults.token_type), find_type)?,
-        emails_per_minute: params.number("rate")?.unwrap_or(defaults.emails_per_minute),
-        valid_days: params.number("valid_days")?.unwrap_or(defaults.valid_days),
-        reminders: params.number("reminders")?.unwrap_or(defaults.reminders),
-        reminder_interval_days: params.number("reminder_days")?.unwrap_or(defaults.reminder_interval_days),
-    })
+    InvitationOptionsV1 {
+        token_type: sent.token_type.as_deref().and_then(TokenType::find).unwrap_or(defaults.token_type),
+        emails_per_minute: sent.rate.unwrap_or(defaults.emails_per_minute),
+        valid_days: sent.valid_days.unwrap_or(defaults.valid_days),
+        reminders: sent.reminders.unwrap_or(defaults.reminders),
+        reminder_interval_days: sent.reminder_days.unwrap_or(defaults.reminder_interval_days),
+    }
 }
 
-pub async fn start(call: &Call) -> Result<Arc<InvitationJobV1>, Failure> {
+pub async fn start(call: &Call, sent: &proto::StartInvitations) -> Result<Arc<InvitationJobV1>, Failure> {
     let request =
-        StartInvitations { filter: read_filter(&call.params), options: read_options(&call.params)? };
+        StartInvitations { filter: filter(Some(&sent.realm), &sent.filter), options: options(sent) };
     call.run_as_action("admin/invitations/start", request).await
 }
 

@@ -19,7 +19,6 @@ pub mod login_stats;
 pub mod person;
 pub mod radius_clients;
 pub mod reporting;
-pub mod role_params;
 pub mod sinks;
 pub mod table_params;
 pub mod token_import;

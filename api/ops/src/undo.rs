@@ -1,12 +1,12 @@
 //! The parameters of undoable changes and of restores.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Number, OneOf, Param, Text, optional};
-use tessera_api_http::params::{Params, invalid_param};
+use tessera_api_http::endpoint_doc::{Param, Text, optional};
+use tessera_api_http::params::filled;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::request_id::is_safe_to_log;
 use tessera_core::decide::undo::filter::UndoFilter;
 use tessera_core::decision::Refusal;
-use tessera_core::record::UndoAction;
 use tessera_core::time::UnixMillis;
 
 pub const LIST_ACTION: &str = "undo/list";
@@ -28,35 +28,14 @@ pub fn join_operation(call: &mut Call) -> Result<(), Refusal> {
     Ok(())
 }
 
-pub const FILTER: &[Param] = &[
-    optional("operation", Text, "ID of an operation"),
-    optional(
-        "administrator",
-        Text,
-        "login of the administrator, or name of the API key, who made the changes",
-    ),
-    optional(
-        "change",
-        OneOf(&["remove", "disable", "unassign", "reassign", "set-realms", "replace"]),
-        "kind of change",
-    ),
-    optional("serial", Text, "serial number of one token"),
-    optional("since", Number, "start of the time range, in Unix seconds"),
-    optional("before", Number, "exclusive end of the time range, in Unix seconds"),
-];
-
-pub fn read_filter(params: &Params) -> Result<UndoFilter, Refusal> {
-    let action = |name| {
-        UndoAction::named(name).ok_or_else(|| {
-            invalid_param("change", "expected remove, disable, unassign, reassign, set-realms or replace")
-        })
-    };
-    Ok(UndoFilter {
-        operation: params.non_empty("operation").map(str::to_owned),
-        administrator: params.non_empty("administrator").map(|name| name.trim().to_owned()),
-        action: params.non_empty("change").map(action).transpose()?,
-        serial: params.non_empty("serial").map(Into::into),
-        since: params.number("since")?.map(UnixMillis::from_seconds),
-        before: params.number("before")?.map(UnixMillis::from_seconds),
-    })
+#[must_use]
+pub fn filter(sent: tessera_proto::UndoFilter) -> UndoFilter {
+    UndoFilter {
+        operation: filled(sent.operation),
+        administrator: filled(sent.administrator).map(|name| name.trim().to_owned()),
+        action: sent.change,
+        serial: filled(sent.serial).map(|serial| serial.as_str().into()),
+        since: sent.since.map(UnixMillis::from_seconds),
+        before: sent.before.map(UnixMillis::from_seconds),
+    }
 }

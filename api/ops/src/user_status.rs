@@ -2,7 +2,6 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{Reply, spreadsheet};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::rollout::user_list::{
@@ -10,6 +9,7 @@ use tessera_core::decide::rollout::user_list::{
 };
 use tessera_core::decide::user_status::UserStatus;
 use tessera_core::decision::Refusal;
+use tessera_proto as proto;
 use tessera_texts::text;
 
 pub const AUDIT_ACTION: &str = "admin/userstatus";
@@ -20,27 +20,25 @@ pub async fn coverage(call: &Call) -> Result<Vec<RealmCoverage>, Failure> {
 }
 
 #[must_use]
-pub fn read_filter(params: &Params) -> UserFilter {
-    let text = |name| params.text(name).unwrap_or_default().trim().to_owned();
-    UserFilter { realm: text("realm"), group: text("group"), search: text("q") }
+pub fn filter(realm: Option<&str>, sent: &proto::UserFilter) -> UserFilter {
+    let text = |text: Option<&str>| text.unwrap_or_default().trim().to_owned();
+    UserFilter {
+        realm: text(realm),
+        group: text(sent.group.as_deref()),
+        search: text(sent.search.as_deref()),
+    }
 }
 
-/// Reads a request for all matching users. The caller adds the pagination.
-pub fn read_request(params: &Params) -> Result<ListUserStatus, Refusal> {
-    let parse = |name: &str| {
-        let expected = || format!("expected one of {}", UserStatus::ALL.map(UserStatus::name).join(", "));
-        UserStatus::ALL
-            .into_iter()
-            .find(|status| status.name() == name)
-            .ok_or_else(|| invalid_param("status", expected()))
-    };
-    Ok(ListUserStatus {
-        filter: read_filter(params),
-        status: params.non_empty("status").map(parse).transpose()?,
+/// Returns a request for all matching users. The caller adds the pagination.
+#[must_use]
+pub fn all_users(sent: &proto::ListUserStatus) -> ListUserStatus {
+    ListUserStatus {
+        filter: filter(sent.realm.as_deref(), &sent.filter),
+        status: UserStatus::ALL.into_iter().find(|status| sent.status.as_deref() == Some(status.name())),
         offset: 0,
         limit: usize::MAX,
-        refresh: params.flag("refresh")?.unwrap_or(false),
-    })
+        refresh: sent.refresh,
+    }
 }
 
 /// Returns the distinct types of a user's tokens.

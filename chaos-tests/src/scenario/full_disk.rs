@@ -64,7 +64,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             cluster.kill(&cluster.running()).await?;
         } else if round == Round::AllThenSnapshot {
             // This fails if nodes have exited; `take` repeats the request.
-            let _ = client.client().cluster_snapshot(None).await;
+            let _ = client.client().run(&tessera_client::TakeSnapshot::default()).await;
         }
         victims.iter().try_for_each(|id| cluster.free_disk_space(*id))?;
         restart_exited_nodes(cluster, &node_clients).await?;

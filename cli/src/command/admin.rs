@@ -6,6 +6,9 @@ mod role;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
+use tessera_client::{
+    AddAdmin, CreateApiKey, ListAdmins, ListApiKeys, RemoveAdmin, RevokeApiKey, SetAdminPassword,
+};
 use tessera_client::{Client, Secret};
 use tessera_core::time::UnixMillis;
 
@@ -26,7 +29,7 @@ pub(crate) enum Admin {
     /// Remove a local administrator and end their sessions; the last one cannot be removed.
     ///
     /// Their role and setup tokens end, and their tokens are disabled and unassigned.
-    Remove(NameArgs),
+    Remove(RemoveAdmin),
     /// Change a local administrator's password and end their sessions.
     SetPassword(SetPasswordArgs),
     /// Get an Owner back in after a lockout, using this node's key file.
@@ -41,30 +44,15 @@ pub(crate) enum Admin {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct NameArgs {
-    /// Login name
-    login: String,
-}
-
-#[derive(Args, Debug)]
 pub(crate) struct AddArgs {
     #[command(flatten)]
-    account: PasswordArgs,
-    /// Role to assign; may be omitted only if every administrative scope has policies
-    #[arg(long)]
-    role: Option<role::RoleName>,
-    /// Limit the role to this realm; may be repeated [default: all realms]
-    #[arg(long, requires = "role")]
-    realm: Vec<String>,
-    /// Let the account sign in without a token, for a plugin that can send only a password
-    #[arg(long)]
-    password_only: bool,
+    account: AddAdmin,
+    #[command(flatten)]
+    password: NewPassword,
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct PasswordArgs {
-    /// Login name
-    login: String,
+pub(crate) struct NewPassword {
     /// New password, at least 8 characters and not a common one; `-` reads it from standard input
     #[arg(long, env = "TESSERA_NEW_PASSWORD", hide_env_values = true, value_name = "PASSWORD")]
     new_password: String,
@@ -72,8 +60,10 @@ pub(crate) struct PasswordArgs {
 
 #[derive(Args, Debug)]
 pub(crate) struct SetPasswordArgs {
+    /// Login name
+    login: String,
     #[command(flatten)]
-    account: PasswordArgs,
+    password: NewPassword,
     /// Your current password, to change your own; `-` reads it from standard input, before the new one
     #[arg(long, value_name = "PASSWORD")]
     current_password: Option<String>,
@@ -99,22 +89,13 @@ pub(crate) enum ApiKey {
     /// List API keys, without their secrets.
     List,
     /// Revoke an API key.
-    Revoke(KeyName),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct KeyName {
-    /// Name of the key
-    name: String,
+    Revoke(RevokeApiKey),
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct CreateArgs {
-    /// Name of the key, as used in policies and the audit log
-    name: String,
-    /// Scope to grant; may be repeated
-    #[arg(long, required = true, value_name = "SCOPE")]
-    scope: Vec<String>,
+    #[command(flatten)]
+    key: CreateApiKey,
     /// Lifetime of the key: a number followed by s, m, h or d [default: no expiry]
     #[arg(long, value_name = "TIME", value_parser = parse_duration)]
     expires: Option<u64>,
@@ -146,21 +127,24 @@ impl Admin {
             #[cfg(feature = "server")]
             Self::Recover(recover) => recover.run(format),
             Self::Role(command) => command.run(client, format).await,
-            Self::Add(AddArgs { account: new, role, realm, password_only }) => {
-                let realms: Vec<&str> = realm.iter().map(String::as_str).collect();
-                let role = role.map(|role| (role.into(), realms.as_slice()));
-                let link = client.add_admin(&new.login, &new.secret()?, role, password_only).await?;
-                role::review_new_admin(client, &new.login).await;
-                let text = format!("administrator {} added", new.login);
-                role::print_with_link(format, text, json!({ "login": new.login }), link.as_ref())
+            Self::Add(AddArgs { mut account, password }) => {
+                account.password = password.secret(&account.username)?;
+                let ((_, link), login) = (client.run_with_link(&account).await?, account.username);
+                role::review_new_admin(client, &login).await;
+                role::print_with_link(
+                    format,
+                    format!("administrator {login} added"),
+                    json!({ "login": login }),
+                    link.as_ref(),
+                )
             }
-            Self::Remove(NameArgs { login }) => {
-                client.remove_admin(&login).await?;
-                print_result(format, &login, "removed")
+            Self::Remove(request) => {
+                client.run(&request).await?;
+                print_result(format, &request.username, "removed")
             }
             Self::SetPassword(arguments) => {
                 arguments.run(client).await?;
-                print_result(format, &arguments.account.login, "updated with a new password")
+                print_result(format, &arguments.login, "updated with a new password")
             }
             Self::ApiKey(key) => key.run(client, format).await,
         }
@@ -172,44 +156,50 @@ fn print_result(format: Format, login: &str, action: &str) -> anyhow::Result<()>
 }
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
-    let admins = client.list_admins().await?;
+    let admins = Vec::from_iter(client.run(&ListAdmins).await?.into_iter().map(|admin| admin.username));
     output::list(format, &admins, &["LOGIN"], admins.iter().map(|login| vec![login.clone()]))
 }
 
 impl SetPasswordArgs {
     async fn run(&self, client: &Client) -> anyhow::Result<()> {
-        let login = &self.account.login;
+        let login = &self.login;
         let is_own = client.session().is_some_and(|session| session.user == *login);
         let current = match self.current_password.as_deref() {
-            None => return Ok(client.set_admin_password(login, &self.account.secret()?).await?),
+            None => {
+                let request =
+                    SetAdminPassword { username: login.clone(), password: self.password.secret(login)? };
+                return Ok(client.run(&request).await.map(drop)?);
+            }
             Some(_) if !is_own => anyhow::bail!("--current-password requires being logged in as {login}"),
             Some("-") => prompt::secret_from_stdin("Current password")?,
             Some(text) => Secret::new(text),
         };
-        Ok(client.change_own_password(&current, &self.account.secret()?).await?)
+        Ok(client.change_own_password(&current, &self.password.secret(login)?).await?)
     }
 }
 
-impl PasswordArgs {
-    fn secret(&self) -> anyhow::Result<Secret> {
+impl NewPassword {
+    fn secret(&self, login: &str) -> anyhow::Result<Secret> {
         if self.new_password != "-" {
             return Ok(Secret::new(self.new_password.as_str()));
         }
-        prompt::prompt_for_new_secret(&format!("New password for {}", self.login))
+        prompt::prompt_for_new_secret(&format!("New password for {login}"))
     }
 }
 
 impl ApiKey {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::Create(CreateArgs { name, scope, expires }) => {
-                let new = client.create_api_key(&name, &scope, expires).await?;
-                let value = json!({ "name": name, "key": new.key.expose(), "expires": new.expires });
+            Self::Create(CreateArgs { mut key, expires }) => {
+                key.lifetime = expires;
+                let new = client.run(&key).await?;
+                let value = json!({ "name": key.name, "key": new.key.expose(), "expires": new.expires });
                 output::result(format, new.key.expose(), &value)
             }
             Self::List => list_keys(client, format).await,
-            Self::Revoke(KeyName { name }) => {
-                anyhow::ensure!(client.revoke_api_key(&name).await?, "API key {name} not found");
+            Self::Revoke(request) => {
+                let name = &request.name;
+                anyhow::ensure!(client.run(&request).await?, "API key {name} not found");
                 output::result(format, &format!("API key {name} revoked"), &json!({ "name": name }))
             }
         }
@@ -217,7 +207,7 @@ impl ApiKey {
 }
 
 async fn list_keys(client: &Client, format: Format) -> anyhow::Result<()> {
-    let keys = client.list_api_keys().await?;
+    let keys = client.run(&ListApiKeys).await?;
     let value = json!(keys);
     let rows = keys.into_iter().map(|key| {
         let expires = match key.expires {

@@ -2,14 +2,14 @@
 
 mod change;
 mod key;
-mod options;
 mod show;
 mod signing_keys;
 
 use std::time::Duration;
+use tessera_client::{ListRadiusClients, TestApplication, TestLogin};
 
 use clap::Subcommand;
-use tessera_client::{Client, ClientError, RadiusTrial, Secret};
+use tessera_client::{Client, ClientError, RadiusTrial};
 use tessera_core::record::{ApplicationKind, FirstFactor};
 
 use super::{radius, side_request};
@@ -23,7 +23,8 @@ const PUSH_POLL_INTERVAL: Duration = Duration::from_secs(2);
 pub(crate) enum App {
     /// Add an application and print its secret or key, which is shown only once.
     ///
-    /// By default, everyone in the default realm logs in with their directory password and any second factor.
+    /// By default, everyone in the default realm logs in with their directory password and any second factor. The option of a
+    /// list, such as `--address` or `--redirect-uri`, may be repeated.
     #[command(
         after_help = "Examples:\n  tessera app add vpn --type radius --address 192.0.2.10 --group vpn\n  \
         tessera app add ssh --type pam --group admins --first-factor application\n  \
@@ -35,7 +36,7 @@ pub(crate) enum App {
     Add(Box<change::Add>),
     /// Update an application; omitted settings are kept.
     ///
-    /// An option that may be repeated replaces the whole list. On a terminal, the command first shows the impact on the
+    /// The option of a list may be repeated, and replaces the whole list. On a terminal, the command first shows the impact on the
     /// last week's logins, and asks for confirmation if anyone is affected.
     #[command(after_help = "Examples:\n  tessera app set vpn --methods totp,push --dry-run\n  \
         tessera app set vpn --enabled=false")]
@@ -57,15 +58,7 @@ pub(crate) enum App {
         If another server checks the user's code, test with a browser instead.\n\n\
         Example:\n  tessera app test vpn alice"
     )]
-    Test {
-        /// Application name
-        name: String,
-        /// User name, as the application would send it
-        login: String,
-        /// Answer the challenge with this State attribute
-        #[arg(long)]
-        state: Option<String>,
-    },
+    Test(TestApplication),
     /// Rotate the key of a PAM or API application, or an OpenID Connect client secret.
     #[command(subcommand)]
     Key(key::Key),
@@ -85,7 +78,7 @@ impl App {
             Self::Set(set) => set.run(client, format, None).await,
             Self::List => show::list(client, format).await,
             Self::Show { name } => show::show(client, format, &name).await,
-            Self::Test { name, login, state } => test(client, format, &name, &login, state).await,
+            Self::Test(request) => test(client, format, request).await,
             Self::Key(key) => key.run(client, format).await,
             Self::SigningKeys(keys) => keys.run(client, format).await,
             Self::Remove(remove) => remove.run(client, format).await,
@@ -93,17 +86,12 @@ impl App {
     }
 }
 
-async fn test(
-    client: &Client,
-    format: Format,
-    name: &str,
-    login: &str,
-    state: Option<String>,
-) -> anyhow::Result<()> {
-    let application = show::find(client, name).await?.0.application;
-    let first_factor = application.first_factor.as_deref().and_then(FirstFactor::find);
+async fn test(client: &Client, format: Format, request: TestApplication) -> anyhow::Result<()> {
+    let application = show::find(client, &request.name).await?.0.application;
+    let first_factor = application.first_factor.as_deref().and_then(FirstFactor::named);
     if !application.radius_clients.is_empty()
-        && let Some(clients) = side_request::or_warn("read the RADIUS status", client.radius_clients().await)
+        && let Some(clients) =
+            side_request::or_warn("read the RADIUS status", client.run(&ListRadiusClients).await)
     {
         radius::print_warnings(&clients);
     }
@@ -117,32 +105,26 @@ async fn test(
         Some(FirstFactor::Application) => "OTP",
         None => "PIN or password, and OTP",
     };
-    let send = async |pass: &Secret, state: Option<&str>| {
-        if is_push_only && state.is_none() && pass.expose().is_empty() {
-            test_push(client, name, login, pass).await
-        } else {
-            client.test_application(name, login, pass, state).await
-        }
+    let send = async |login: TestLogin| {
+        let waits = is_push_only && login.state.is_none() && login.pass.is_empty();
+        let request = TestApplication { login, name: request.name.clone() };
+        if waits { test_push(client, request).await } else { client.run(&request).await }
     };
-    radius::run_test_login(format, login, prompt, state, send).await
+    radius::run_test_login(format, request.login.clone(), prompt, send).await
 }
 
 /// Polls for the approval, because a single request would time out first.
-async fn test_push(
-    client: &Client,
-    name: &str,
-    login: &str,
-    empty: &Secret,
-) -> Result<RadiusTrial, ClientError> {
-    let mut result = client.test_application(name, login, empty, None).await?;
+async fn test_push(client: &Client, mut request: TestApplication) -> Result<RadiusTrial, ClientError> {
+    let mut result = client.run(&request).await?;
     let Some((_, state)) = result.attributes.iter().find(|(attribute, _)| attribute == "State").cloned()
     else {
         return Ok(result);
     };
+    request.login.state = Some(state);
     output::note("waiting for approval on the phone");
     for _ in 0..PUSH_POLLS {
         tokio::time::sleep(PUSH_POLL_INTERVAL).await;
-        result = client.test_application(name, login, empty, Some(&state)).await?;
+        result = client.run(&request).await?;
         if result.reply != "Access-Challenge" {
             return Ok(result);
         }

@@ -9,6 +9,7 @@ mod verify_export;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use tessera_client::GetAuditKey;
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
@@ -151,7 +152,7 @@ impl Audit {
         match self {
             Self::Search(search) => search.run(&admin.client, connection.format()).await?,
             Self::Export(export) => export.run(&admin.client, connection.format()).await?,
-            Self::Key { .. } => match admin.client.audit_key().await? {
+            Self::Key { .. } => match admin.client.run(&GetAuditKey).await?.public_key {
                 Some(key) => output::print_raw(key.as_bytes()),
                 None => anyhow::bail!("the cluster has no signing key yet"),
             },

@@ -7,6 +7,7 @@ mod summary;
 mod units;
 
 use std::path::{Path, PathBuf};
+use tessera_client::ConfirmBackup;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
@@ -286,7 +287,7 @@ impl Create {
         let content = writer.finish(&secret)?;
         show(connection.format(), &file, &content)?;
         // A failed confirmation does not fail the command: the backup file is valid.
-        if let Err(error) = admin.client.confirm_backup().await {
+        if let Err(error) = admin.client.run(&ConfirmBackup).await {
             output::note(&format!("warning: failed to report the verified backup to the cluster: {error}"));
         }
         if let (Some(directory), Some(keep)) = (directory, self.keep) {

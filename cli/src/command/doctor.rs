@@ -1,7 +1,8 @@
 //! `tessera doctor`: report problems in the configuration and the cluster, each with a fix.
 
 use clap::Args;
-use tessera_client::{Finding, Severity};
+use tessera_client::Finding;
+use tessera_client::RunDoctor;
 
 use super::connection::Connection;
 use crate::exit::CheckFailed;
@@ -22,7 +23,7 @@ pub(crate) struct Doctor {}
 impl Doctor {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
         let admin = connection.connect().await?;
-        let report = admin.client.doctor().await?;
+        let report = admin.client.run(&RunDoctor).await?;
         match connection.format() {
             Format::Json => output::json(&report)?,
             Format::Text => print_report(&report.findings),
@@ -37,11 +38,13 @@ pub(super) fn print_report(findings: &[Finding]) {
     output::line(&summary(findings));
 }
 
+/// A severity that this version does not know counts as serious.
+fn is_serious(finding: &Finding) -> bool {
+    finding.severity != "warning"
+}
+
 fn print(finding: &Finding) {
-    let severity = match finding.severity {
-        Severity::Serious => "SERIOUS",
-        Severity::Warning => "warning",
-    };
+    let severity = if is_serious(finding) { "SERIOUS" } else { "warning" };
     output::line(&format!("{severity} {}", finding.code));
     output::line(&format!("  {}", finding.message));
     output::line(&format!("  Fix: {}", finding.fix));
@@ -55,7 +58,7 @@ fn summary(findings: &[Finding]) -> String {
     if findings.is_empty() {
         return "no problems found".to_owned();
     }
-    let serious_count = findings.iter().filter(|finding| finding.severity == Severity::Serious).count();
+    let serious_count = findings.iter().filter(|finding| is_serious(finding)).count();
     let warnings = findings.len() - serious_count;
     format!("{serious_count} serious, {warnings} {}", if warnings == 1 { "warning" } else { "warnings" })
 }

@@ -39,7 +39,7 @@ pub(super) async fn answer_request(node: Node) {
     }
     let findings = async { anyhow::Ok(node.doctor_for_operator().await??) }.await;
     let report = findings
-        .map(|findings| tessera_api::DoctorReport::new(&findings))
+        .map(|findings| tessera_api::doctor_report(&findings))
         .map_err(|error| exit::explain_error(&error));
     let write = || anyhow::Ok(secret_file::replace_secret(&path, &serde_json::to_vec(&report)?)?);
     if let Err(error) = write() {

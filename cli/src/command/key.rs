@@ -4,6 +4,8 @@
 mod file;
 
 use std::time::{Duration, Instant};
+use tessera_client::GetKeyStatus;
+use tessera_client::RotateKey;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
@@ -62,7 +64,7 @@ impl Key {
 }
 
 async fn status(_: Status, client: &Client, format: Format) -> anyhow::Result<()> {
-    let status = client.key_status().await?;
+    let status = client.run(&GetKeyStatus).await?;
     let head = ["KEY", "CURRENT", "CHECK VALUE", "SECRETS", "PINS", "HELD BY", "NEEDED"];
     output::list(format, &json!(status), &head, status.keys.iter().map(|key| row(&status, key)))
 }
@@ -96,7 +98,7 @@ fn row(status: &KeyStatus, key: &KeyState) -> Vec<String> {
 impl Rotate {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let before = status_after_reload(client, self.to).await?;
-        let rotation = client.rotate_key(self.to).await?;
+        let rotation = client.run(&RotateKey { key: self.to }).await?;
         if rotation.from == rotation.to && before.stale == 0 {
             anyhow::bail!(
                 "key {} is already current and encrypts all secrets; first add a new key to every \
@@ -124,7 +126,7 @@ impl Rotate {
 async fn status_after_reload(client: &Client, to: Option<u32>) -> Result<KeyStatus, ClientError> {
     let started = Instant::now();
     loop {
-        let status = client.key_status().await?;
+        let status = client.run(&GetKeyStatus).await?;
         let is_target = |id: u32| to.map_or(Some(id) > status.current, |target| target == id);
         let is_loaded = |id: u32| status.nodes.iter().all(|node| !node.reachable || node.keys.contains(&id));
         if status.stale > 0
@@ -141,7 +143,7 @@ async fn status_after_reload(client: &Client, to: Option<u32>) -> Result<KeyStat
 async fn wait(client: &Client, format: Format) -> anyhow::Result<KeyStatus> {
     let (mut last_response, mut last_printed) = (Instant::now(), None);
     loop {
-        match client.key_status().await {
+        match client.run(&GetKeyStatus).await {
             Ok(status) => {
                 last_response = Instant::now();
                 if format == Format::Text && last_printed != Some(status.stale) && status.stale > 0 {

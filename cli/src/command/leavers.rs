@@ -1,6 +1,9 @@
 //! `tessera leavers`: the job that retires orphaned and unused tokens.
 
 use std::time::Duration;
+use tessera_client::GetLeaversStatus;
+use tessera_client::PlanLeavers;
+use tessera_client::RunLeavers;
 
 use clap::Subcommand;
 use tessera_client::{Client, LeaversStatus, SkippedResolver};
@@ -29,31 +32,27 @@ pub(crate) enum Leavers {
     /// This also works while the daily run is off. The exit code is 1 if the job halts or skips a resolver. The audit
     /// actions are `leavers/disable`, `leavers/remove`, `leavers/keep` and `leavers/halt`.
     #[command(after_help = "To run it daily:\n  tessera config set leavers.enabled true")]
-    Run {
-        /// Apply this plan from `tessera leavers plan` even if it changes more than 1 % of the tokens
-        #[arg(long, value_name = "PLAN")]
-        approve: Option<String>,
-    },
+    Run(RunLeavers),
 }
 
 impl Leavers {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::Status => print_status(&client.leavers_status().await?, format),
+            Self::Status => print_status(&client.run(&GetLeaversStatus).await?, format),
             Self::Plan => print_plan(client, format).await,
-            Self::Run { approve } => run_and_wait(client, format, approve.as_deref()).await,
+            Self::Run(request) => run_and_wait(client, format, &request).await,
         }
     }
 }
 
-async fn run_and_wait(client: &Client, format: Format, approve: Option<&str>) -> anyhow::Result<()> {
-    client.run_leavers(approve).await?;
+async fn run_and_wait(client: &Client, format: Format, request: &RunLeavers) -> anyhow::Result<()> {
+    client.run(request).await?;
     for _ in 0..POLLS_MAX {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let status = client.leavers_status().await?;
+        let status = client.run(&GetLeaversStatus).await?;
         let Some(run) = status.last_run.as_ref().filter(|_| !status.pending) else { continue };
         print_status(&status, format)?;
-        let cause = if approve.is_some() { "differ from the approved plan" } else { "need approval" };
+        let cause = if request.approve.is_some() { "differ from the approved plan" } else { "need approval" };
         anyhow::ensure!(!run.halted, "the changes {cause}; review them with `tessera leavers plan`");
         anyhow::ensure!(run.skipped_resolvers.is_empty(), "some resolvers could not be checked");
         return Ok(());
@@ -86,7 +85,7 @@ fn print_status(status: &LeaversStatus, format: Format) -> anyhow::Result<()> {
 }
 
 async fn print_plan(client: &Client, format: Format) -> anyhow::Result<()> {
-    let plan = client.leavers_plan().await?;
+    let plan = client.run(&PlanLeavers).await?;
     if format == Format::Json {
         return output::json(&plan);
     }

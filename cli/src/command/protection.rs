@@ -3,6 +3,8 @@
 use anyhow::ensure;
 use clap::Subcommand;
 use serde_json::json;
+use tessera_client::ListBlockedSources;
+use tessera_client::UnblockSource;
 use tessera_client::{BlockedSources, Client};
 
 use super::timestamp::format_seconds;
@@ -22,24 +24,22 @@ pub(crate) enum Protection {
     ///
     /// Requires write access in scope `system`, and is audited as `protection/unblock`.
     #[command(after_help = "Example:\n  tessera protection unblock 203.0.113.66")]
-    Unblock {
-        /// Source as listed, or any address in it
-        source: String,
-    },
+    Unblock(UnblockSource),
 }
 
 impl Protection {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::List => {
-                let list = client.blocked_sources().await?;
+                let list = client.run(&ListBlockedSources).await?;
                 match format {
                     Format::Json => output::json(&list)?,
                     Format::Text => print(&list),
                 }
             }
-            Self::Unblock { source } => {
-                ensure!(client.unblock_source(&source).await?, "{source} is not blocked");
+            Self::Unblock(request) => {
+                let source = &request.source;
+                ensure!(client.run(&request).await?, "{source} is not blocked");
                 output::result(format, &format!("unblocked {source}"), &json!({ "unblocked": source }))?;
             }
         }

@@ -2,7 +2,10 @@
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{Client, ClientError, RadiusClientChange, RadiusClients, RadiusTrial, Secret};
+use tessera_client::{Client, ClientError, RadiusClients, RadiusTrial, Secret};
+use tessera_client::{
+    ListApplications, ListRadiusClients, RemoveRadiusClient, SetRadiusClient, TestLogin, TestRadiusClient,
+};
 use tessera_core::user::user_input::trim_secret_line;
 
 use super::prompt::{self, Confirmation};
@@ -38,22 +41,11 @@ pub(crate) enum ClientCommand {
     #[command(after_help = "Prompts for the PIN and OTP, or reads them from standard input. The OTP is \
         consumed.\n\n\
         Example:\n  tessera radius client test vpn alice")]
-    Test {
-        /// RADIUS client name
-        name: String,
-        /// User name, as the RADIUS client would send it
-        login: String,
-        /// Answer the challenge with this State attribute
-        #[arg(long)]
-        state: Option<String>,
-        /// NAS-Identifier to match policies against [default: the RADIUS client's identifier]
-        #[arg(long, value_name = "ID")]
-        nas_identifier: Option<String>,
-    },
+    Test(TestRadiusClient),
     /// Remove a RADIUS client.
     Remove {
-        /// RADIUS client name
-        name: String,
+        #[command(flatten)]
+        request: RemoveRadiusClient,
         #[command(flatten)]
         confirmation: Confirmation,
     },
@@ -61,56 +53,13 @@ pub(crate) enum ClientCommand {
 
 #[derive(Args, Debug)]
 pub(crate) struct ClientOptions {
-    /// RADIUS client name, as shown in the audit log
-    name: String,
-    /// Source address or network of the client; may be repeated
-    ///
-    /// If the networks of two clients overlap, the matching client with the smaller network is used.
-    #[arg(long)]
-    address: Vec<String>,
-    /// Realm of the client's users [default: taken from the user name]
-    ///
-    /// Only users of this realm can log in, with or without a domain in their name.
-    #[arg(long)]
-    realm: Option<String>,
+    #[command(flatten)]
+    change: SetRadiusClient,
     /// File containing the shared secret; `-` reads it from standard input
     ///
     /// The secret must have at least 16 characters. Whitespace around it is ignored.
     #[arg(long, value_name = "FILE")]
     secret_file: Option<String>,
-    /// Use RADIUS over TLS, with a client certificate for this host name
-    ///
-    /// Set `radius.tls_listen` and `radius.client_ca_file` on the nodes. The device needs the fixed secret `radsec`
-    /// and a certificate from that CA with this subject alternative name. Revocation lists are not read, so remove
-    /// the client to revoke its access.
-    #[arg(long, value_name = "HOST")]
-    certificate: Option<String>,
-    /// Accept requests without a Message-Authenticator attribute
-    ///
-    /// This is meant for old devices on a trusted network, and does not apply to proxied requests. Anyone who can
-    /// spoof the device's address can cause failed logins, and an attacker on the network path can change the
-    /// NAS-Identifier.
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    allow_unsigned: Option<bool>,
-    /// Match only requests with this NAS-Identifier; empty for any
-    ///
-    /// Identifiers are compared in full, ignoring case. A client without an identifier takes all other logins from
-    /// the address. If there is no such client, they are dropped, or rejected over TLS. Status-Server and accounting
-    /// requests need no matching identifier if they use the secret of one of up to 16 clients at the address.
-    #[arg(long, value_name = "ID")]
-    nas_identifier: Option<String>,
-    /// Write the start and end of sessions to the audit log
-    ///
-    /// Accounting requests are acknowledged on every RADIUS port even without this option. With it, Start, Stop,
-    /// Accounting-On and Accounting-Off are first recorded as `radius/accounting`, which needs a quorum. Interim
-    /// updates and requests without the client's NAS-Identifier are not recorded. A row has the user name, session,
-    /// address, duration and traffic as the device reports them.
-    ///
-    /// Do not use these rows for billing. A retransmission to another node adds a second row, and each node records
-    /// at most 600 events per client and minute. It acknowledges the rest and counts them in
-    /// `tessera_api_turned_away_total{limit="audit"}`.
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    record_accounting: Option<bool>,
 }
 
 impl Radius {
@@ -120,12 +69,11 @@ impl Radius {
             ClientCommand::Add(options) => options.store(client, format, true).await,
             ClientCommand::Set(options) => options.store(client, format, false).await,
             ClientCommand::List => list(client, format).await,
-            ClientCommand::Test { name, login, state, nas_identifier } => {
-                test(client, format, (&name, &login), nas_identifier.as_deref(), state).await
-            }
-            ClientCommand::Remove { name, confirmation } => {
-                confirmation.confirm(&removal_question(client, &name).await)?;
-                client.remove_radius_client(&name).await?;
+            ClientCommand::Test(request) => test(client, format, request).await,
+            ClientCommand::Remove { request, confirmation } => {
+                let name = &request.name;
+                confirmation.confirm(&removal_question(client, name).await)?;
+                client.run(&request).await?;
                 output::result(format, &format!("RADIUS client {name} removed"), &json!({ "name": name }))
             }
         }
@@ -135,7 +83,8 @@ impl Radius {
 /// A slow directory must not prevent the removal. The server's reply has the warning, too.
 async fn removal_question(client: &Client, name: &str) -> String {
     let question = format!("Remove RADIUS client {name} and its shared secret?");
-    let listing = tokio::time::timeout(std::time::Duration::from_secs(3), client.applications(None));
+    let request = ListApplications::default();
+    let listing = tokio::time::timeout(std::time::Duration::from_secs(3), client.run(&request));
     let Ok(Ok(all)) = listing.await else { return question };
     let Some(owner) = all
         .applications
@@ -149,23 +98,13 @@ async fn removal_question(client: &Client, name: &str) -> String {
 
 impl ClientOptions {
     async fn store(self, client: &Client, format: Format, is_new: bool) -> anyhow::Result<()> {
-        let name = self.name;
-        let change = RadiusClientChange {
-            is_new: Some(is_new),
-            addresses: (!self.address.is_empty()).then(|| self.address.join(",")),
-            secret: self.secret_file.as_deref().map(read_shared_secret).transpose()?,
-            certificate: self.certificate,
-            realm: self.realm,
-            allow_unsigned: self.allow_unsigned,
-            nas_identifier: self.nas_identifier,
-            record_accounting: self.record_accounting,
-        };
-        let generated = what_changed::in_config(
-            client,
-            &[&format!("radius_clients.{name}")],
-            client.set_radius_client(&name, &change),
-        )
-        .await?;
+        let secret = self.secret_file.as_deref().map(read_shared_secret).transpose()?;
+        let change = SetRadiusClient { new: Some(is_new), secret, ..self.change };
+        let name = &change.name;
+        let generated =
+            what_changed::in_config(client, &[&format!("radius_clients.{name}")], client.run(&change))
+                .await?
+                .secret;
         let generated = generated.as_ref().map(Secret::expose);
         let message = format!("RADIUS client {name} {}", if is_new { "added" } else { "changed" });
         if generated.is_some() && format == Format::Text {
@@ -194,7 +133,7 @@ pub(super) fn read_shared_secret(path: &str) -> anyhow::Result<Secret> {
 }
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
-    let all = client.radius_clients().await?;
+    let all = client.run(&ListRadiusClients).await?;
     if format == Format::Json {
         return output::json(&all);
     }
@@ -232,40 +171,37 @@ pub(super) fn print_warnings(clients: &RadiusClients) {
     }
 }
 
-async fn test(
-    client: &Client,
-    format: Format,
-    (name, login): (&str, &str),
-    nas_identifier: Option<&str>,
-    state: Option<String>,
-) -> anyhow::Result<()> {
-    let all = client.radius_clients().await?;
+async fn test(client: &Client, format: Format, request: TestRadiusClient) -> anyhow::Result<()> {
+    let name = request.name.as_str();
+    let all = client.run(&ListRadiusClients).await?;
     anyhow::ensure!(all.clients.iter().any(|entry| entry.name == name), "RADIUS client {name} not found");
     print_warnings(&all);
-    let send = async |pass: &Secret, state: Option<&str>| {
-        client.test_radius_client_as(name, nas_identifier, login, pass, state).await
-    };
-    run_test_login(format, login, "PIN and OTP", state, send).await
+    let send = async |login| client.run(&TestRadiusClient { login, ..request.clone() }).await;
+    run_test_login(format, request.login.clone(), "PIN and OTP", send).await
 }
 
 /// Prompts for a credential and prints the reply. On a terminal, it also prompts for the answers to challenges.
 pub(super) async fn run_test_login(
     format: Format,
-    login: &str,
+    mut login: TestLogin,
     first_prompt: &str,
-    mut state: Option<String>,
-    send: impl AsyncFn(&Secret, Option<&str>) -> Result<RadiusTrial, ClientError>,
+    send: impl AsyncFn(TestLogin) -> Result<RadiusTrial, ClientError>,
 ) -> anyhow::Result<()> {
     loop {
-        let pass = prompt::secret_from_stdin(if state.is_some() { "Answer" } else { first_prompt })?;
-        let result = send(&pass, state.as_deref()).await?;
+        login.pass = prompt::secret_from_stdin(if login.state.is_some() { "Answer" } else { first_prompt })?;
+        let result = send(login.clone()).await?;
         output::result(format, &result.reply, &result)?;
         for (name, value) in result.attributes.iter().filter(|_| format == Format::Text) {
             output::line(&format!("  {name} = {value}"));
         }
-        state = result.attributes.into_iter().find(|(name, _)| name == "State").map(|(_, state)| state);
-        if state.is_none() || !prompt::is_interactive() {
-            anyhow::ensure!(result.reply == "Access-Accept", "access denied for {login}: {}", result.reason);
+        login.state = result.attributes.into_iter().find(|(name, _)| name == "State").map(|(_, state)| state);
+        if login.state.is_none() || !prompt::is_interactive() {
+            anyhow::ensure!(
+                result.reply == "Access-Accept",
+                "access denied for {}: {}",
+                login.user,
+                result.reason
+            );
             return Ok(());
         }
     }

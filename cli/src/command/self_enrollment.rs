@@ -2,6 +2,7 @@
 
 use clap::Subcommand;
 use tessera_client::Client;
+use tessera_client::{GetSelfEnrollment, SetSelfEnrollment};
 
 use super::what_changed;
 use crate::output::{self, Format};
@@ -18,11 +19,7 @@ pub(crate) enum SelfEnrollment {
     /// You can narrow their conditions and change the actions of the second. Running the command again keeps those
     /// edits.
     #[command(after_help = "Example:\n  tessera self-enrollment enable --public-url https://otp.example.com")]
-    Enable {
-        /// URL at which users reach the cluster; its host becomes the domain of passkeys [default: selfservice.url]
-        #[arg(long, value_name = "URL")]
-        public_url: Option<String>,
-    },
+    Enable(SetSelfEnrollment),
     /// Require an invitation for the first token, and let enrolled users manage their tokens in the portal.
     ///
     /// This is `enable` without the policy `self_enrollment`: the portal asks for a second factor, and offers a new
@@ -30,11 +27,7 @@ pub(crate) enum SelfEnrollment {
     #[command(
         after_help = "Example:\n  tessera self-enrollment invite-only --public-url https://otp.example.com"
     )]
-    InviteOnly {
-        /// URL at which users reach the cluster; its host becomes the domain of passkeys [default: selfservice.url]
-        #[arg(long, value_name = "URL")]
-        public_url: Option<String>,
-    },
+    InviteOnly(SetSelfEnrollment),
     /// Turn self-enrollment off, and leave the rest of the portal as it is.
     ///
     /// This deletes only the policy `self_enrollment`. Open sessions last until they expire.
@@ -43,18 +36,21 @@ pub(crate) enum SelfEnrollment {
 
 impl SelfEnrollment {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let change = async {
-            match &self {
-                Self::Enable { public_url } => client.set_self_enrollment(true, public_url.as_deref()).await,
-                Self::InviteOnly { public_url } => client.set_invite_only(public_url.as_deref()).await,
-                Self::Status | Self::Disable => client.set_self_enrollment(false, None).await,
-            }
+        let change = match self {
+            Self::Status => None,
+            Self::Enable(change) => Some(SetSelfEnrollment { enabled: true, ..change }),
+            Self::InviteOnly(change) => Some(SetSelfEnrollment { portal: true, ..change }),
+            Self::Disable => Some(SetSelfEnrollment::default()),
         };
-        if !matches!(self, Self::Status) {
-            what_changed::in_config(client, &["settings.selfservice.*", "policies.self_enrollment*"], change)
-                .await?;
+        if let Some(change) = change {
+            what_changed::in_config(
+                client,
+                &["settings.selfservice.*", "policies.self_enrollment*"],
+                client.run(&change),
+            )
+            .await?;
         }
-        let status = client.self_enrollment().await?;
+        let status = client.run(&GetSelfEnrollment).await?;
         if matches!(format, Format::Json) {
             output::json(&status)?;
             return Ok(());

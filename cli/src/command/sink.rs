@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::json;
-use tessera_client::{Client, Secret, SinkChange};
+use tessera_client::{Client, ListSinks, RemoveSink, Secret, SetSink, TestSink};
 
 use super::prompt::{self, Confirmation};
 use super::what_changed;
@@ -14,7 +14,7 @@ pub(crate) enum Sink {
     #[command(after_help = "A webhook's generated signing secret is printed only once.\n\n\
         Examples:\n  tessera sink add siem --to tls://siem.example.com --format cef\n  \
         tessera sink add soc --to https://soc.example.com/mfa --types 'token.*'",
-        mut_arg("to", |to| to.required(true)))]
+        mut_arg("url", |url| url.required(true)))]
     Add(Box<SinkOptions>),
     /// Update an event sink; omitted settings are kept.
     Set(Box<SinkOptions>),
@@ -28,17 +28,14 @@ pub(crate) enum Sink {
     /// Send a test event.
     ///
     /// The test event comes from the node that you are connected to, whereas real events come from the leader.
-    Test {
-        /// Event sink name
-        name: String,
-    },
+    Test(TestSink),
     /// Remove an event sink.
     ///
     /// A sink that is up to date still receives the `config.sink` event of its own removal or pause. Sending stops at
     /// the first error, or after ten seconds.
     Remove {
-        /// Event sink name
-        name: String,
+        #[command(flatten)]
+        sink: RemoveSink,
         #[command(flatten)]
         confirmation: Confirmation,
     },
@@ -46,53 +43,8 @@ pub(crate) enum Sink {
 
 #[derive(Args, Debug)]
 pub(crate) struct SinkOptions {
-    /// Event sink name
-    name: String,
-    /// URL with scheme tls or tcp for syslog, https or http for a webhook
-    ///
-    /// The URL is stored unencrypted and is visible to auditors, so put credentials in `--authorization-file`. When you
-    /// change the URL, CA or proxy, supply each stored secret again or `--clear` it.
-    #[arg(long, value_name = "URL")]
-    to: Option<String>,
-    /// Event types, such as 'login.*,!login.success'; empty for all
-    ///
-    /// `!` excludes a type. `!other` leaves out most page views and listings.
-    #[arg(long, value_delimiter = ',')]
-    types: Option<Vec<String>>,
-    /// Send only events of these realms; empty for all events
-    ///
-    /// Configuration changes and many actions by serial number name no realm, so this filter drops them.
-    #[arg(long, value_delimiter = ',')]
-    realms: Option<Vec<String>>,
-    /// Event format [default: json]
-    ///
-    /// `cef` is for syslog. `splunk` is for the path `/services/collector/event` of Splunk's HTTP Event Collector, and
-    /// needs no signing secret. Its events have the source `tessera`, and the token's index and source type.
-    #[arg(long, value_parser = ["json", "cef", "splunk"])]
-    format: Option<String>,
-    /// How syslog messages are delimited [default: auto]
-    ///
-    /// Over tcp, `auto` sends one message per line, unless the server disconnects upon lines and accepts counted
-    /// messages. The first confirmed delivery fixes the choice until you change the URL or framing; `sink list` shows it.
-    /// While the server is slow to close connections, as a load balancer is during an outage, the choice stays open.
-    /// Over tls, the default is octet counting.
-    ///
-    /// `bsd` sends lines that start with `<PRIORITY>TIME HOST tessera:`, for servers that do not parse RFC 5424. The
-    /// time is in RFC 3339 format.
-    #[arg(long, value_parser = ["auto", "octet-counting", "newline", "bsd"])]
-    framing: Option<String>,
-    /// Detect syslog outages behind a proxy or load balancer [default: false]
-    ///
-    /// Events are repeated if their connection ends within four seconds or closes late, so a receiver that limits the
-    /// age or idle time of connections can get copies without end. An outage still goes unnoticed if the receiver was
-    /// already slow, or if the proxy closes as soon as Tessera does (`option abortonclose`).
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    strict_confirmation: Option<bool>,
-    /// Events per webhook request, 1 to 1000 [default: 100]
-    ///
-    /// A payload has the type `batch` and lists the events in `data`. With a size of 1, the payload is the event itself.
-    #[arg(long, value_name = "COUNT")]
-    batch_size: Option<u32>,
+    #[command(flatten)]
+    change: SetSink,
     /// File containing the webhook's signing secret; `-` reads standard input
     #[arg(long, value_name = "FILE")]
     secret_file: Option<String>,
@@ -113,11 +65,6 @@ pub(crate) struct SinkOptions {
     /// Remove stored values; a cleared signing secret is generated again
     #[arg(long, value_name = "SETTING", value_delimiter = ',')]
     clear: Vec<Clearable>,
-    /// Resume or pause delivery
-    ///
-    /// A paused sink keeps its position in the audit log.
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    enabled: Option<bool>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -135,8 +82,8 @@ impl Sink {
             Self::Add(options) => options.store(client, format, true).await,
             Self::Set(options) => options.store(client, format, false).await,
             Self::List => list(client, format).await,
-            Self::Test { name } => {
-                let result = client.test_sink(&name).await?;
+            Self::Test(request) => {
+                let (result, name) = (client.run(&request).await?, request.name);
                 if let Some(error) = &result.error {
                     let error = crate::exit::with_ca_hint(error, "--sink-ca-file");
                     anyhow::bail!("{} failed to deliver a test event to {name}: {error}", result.node);
@@ -152,10 +99,11 @@ impl Sink {
                 };
                 output::result(format, &message, &result)
             }
-            Self::Remove { name, confirmation } => {
+            Self::Remove { sink, confirmation } => {
+                let name = &sink.name;
                 confirmation
                     .confirm(&format!("Remove event sink {name}? Waiting events will not be delivered."))?;
-                client.remove_sink(&name).await?;
+                client.run(&sink).await?;
                 output::result(format, &format!("event sink {name} removed"), &json!({ "name": name }))
             }
         }
@@ -164,27 +112,21 @@ impl Sink {
 
 impl SinkOptions {
     async fn store(self, client: &Client, format: Format, is_new: bool) -> anyhow::Result<()> {
-        let change = SinkChange {
+        let change = SetSink {
             secret: self.read(self.secret_file.as_deref(), Clearable::Secret)?,
             authorization: self.read(self.authorization_file.as_deref(), Clearable::Authorization)?,
             client_certificate: self
                 .read(self.client_certificate_file.as_deref(), Clearable::ClientCertificate)?,
-            ca_certificate: self.read(self.sink_ca_file.as_deref(), Clearable::SinkCa)?,
+            ca_certificate: self
+                .read(self.sink_ca_file.as_deref(), Clearable::SinkCa)?
+                .map(|pem| pem.expose().to_owned()),
             proxy: self.read(self.proxy_file.as_deref(), Clearable::Proxy)?,
-            is_new: Some(is_new),
-            url: self.to,
-            enabled: self.enabled,
-            format: self.format,
-            framing: self.framing,
-            strict_confirmation: self.strict_confirmation,
-            batch_size: self.batch_size,
-            types: self.types,
-            realms: self.realms,
+            new: Some(is_new),
+            ..self.change
         };
-        let name = self.name;
+        let name = &change.name;
         let generated =
-            what_changed::in_config(client, &[&format!("sinks.{name}")], client.set_sink(&name, &change))
-                .await?;
+            what_changed::in_config(client, &[&format!("sinks.{name}")], client.run(&change)).await?.secret;
         let generated = generated.as_ref().map(Secret::expose);
         let message = format!("event sink {name} {}", if is_new { "added" } else { "changed" });
         if generated.is_some() && format == Format::Text {
@@ -220,7 +162,7 @@ fn unconfirmed_advice(name: &str, is_strict: bool) -> String {
 }
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
-    let sinks = client.sinks().await?;
+    let sinks = client.run(&ListSinks).await?;
     if format == Format::Json {
         return output::json(&sinks);
     }

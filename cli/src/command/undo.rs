@@ -1,11 +1,10 @@
 //! `tessera undo`: list and undo recent token changes.
 
 use anyhow::Context as _;
-use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::{Client, RestoredToken, SkippedToken, UndoFilter};
-use tessera_core::record::UndoAction;
+use tessera_client::{ListUndoOperations, RestoreTokens};
 use tessera_core::settings::parse_duration;
 
 use super::prompt;
@@ -26,10 +25,9 @@ pub(crate) enum Undo {
     #[command(after_help = "Examples:\n  tessera undo list\n  tessera undo list --by admin --since 2h")]
     List {
         #[command(flatten)]
-        filter: Filter,
-        /// Maximum number of operations
-        #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=1000))]
-        limit: u32,
+        request: ListUndoOperations,
+        #[command(flatten)]
+        range: TimeRange,
     },
     /// Undo an operation, a token's last change, or an administrator's changes in a time range.
     ///
@@ -57,21 +55,8 @@ pub(crate) enum Undo {
     Restore(Restore),
 }
 
-// The server ignores empty parameters, so an unset shell variable would widen the selection.
 #[derive(Args, Debug)]
-pub(crate) struct Filter {
-    /// Operation ID, as printed by the command that made the changes
-    #[arg(value_parser = NonEmptyStringValueParser::new())]
-    operation: Option<String>,
-    /// Select changes made by this administrator or API key
-    #[arg(long, value_name = "LOGIN", value_parser = NonEmptyStringValueParser::new())]
-    by: Option<String>,
-    /// Select changes of this kind
-    #[arg(long, value_name = "KIND", value_parser = UndoAction::ALL.map(UndoAction::name))]
-    change: Option<String>,
-    /// Select changes to this token
-    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
-    serial: Option<String>,
+pub(crate) struct TimeRange {
     /// Start of the time range: a time in UTC such as '2026-12-01 14:30', or an age such as 2h
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
@@ -83,10 +68,9 @@ pub(crate) struct Filter {
 #[derive(Args, Debug)]
 pub(crate) struct Restore {
     #[command(flatten)]
-    filter: Filter,
-    /// List the tokens without changing them
-    #[arg(long)]
-    dry_run: bool,
+    request: RestoreTokens,
+    #[command(flatten)]
+    range: TimeRange,
     /// Skip the confirmation prompt for a time range
     #[arg(long, short)]
     yes: bool,
@@ -95,22 +79,20 @@ pub(crate) struct Restore {
 impl Undo {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List { filter, limit } => list(client, format, &filter.parse()?, limit).await,
+            Self::List { mut request, range } => {
+                range.add_to(&mut request.filter)?;
+                list(client, format, &request).await
+            }
             Self::Restore(restore) => restore.run(client, format).await,
         }
     }
 }
 
-impl Filter {
-    fn parse(self) -> Result<UndoFilter, UsageError> {
-        Ok(UndoFilter {
-            operation: self.operation,
-            administrator: self.by,
-            change: self.change,
-            serial: self.serial,
-            since: self.since.as_deref().map(unix_seconds).transpose()?,
-            before: self.before.as_deref().map(unix_seconds).transpose()?,
-        })
+impl TimeRange {
+    fn add_to(&self, filter: &mut UndoFilter) -> Result<(), UsageError> {
+        filter.since = self.since.as_deref().map(unix_seconds).transpose()?;
+        filter.before = self.before.as_deref().map(unix_seconds).transpose()?;
+        Ok(())
     }
 }
 
@@ -123,8 +105,8 @@ fn unix_seconds(text: &str) -> Result<u64, UsageError> {
     })
 }
 
-async fn list(client: &Client, format: Format, filter: &UndoFilter, limit: u32) -> anyhow::Result<()> {
-    let list = client.undo_operations(filter, limit).await?;
+async fn list(client: &Client, format: Format, request: &ListUndoOperations) -> anyhow::Result<()> {
+    let list = client.run(request).await?;
     if format == Format::Json {
         return output::json(&list);
     }
@@ -158,13 +140,14 @@ async fn list(client: &Client, format: Format, filter: &UndoFilter, limit: u32) 
 
 impl Restore {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let mut filter = self.filter.parse()?;
+        let RestoreTokens { mut filter, dry_run, .. } = self.request;
+        self.range.add_to(&mut filter)?;
         let is_range = filter.operation.is_none() && filter.serial.is_none();
         if is_range && (filter.administrator.is_none() || filter.since.is_none()) {
             let text = "specify an operation, --serial, or --by and --since; see `tessera undo list`";
             return Err(UsageError(text.to_owned()).into());
         }
-        let list = client.undo_operations(&filter, 1).await?;
+        let list = client.run(&ListUndoOperations { filter: filter.clone(), limit: Some(1) }).await?;
         let newest = list.operations.first().context(
             "nothing to undo: no kept change matches; it may have expired, or been undone or purged",
         )?;
@@ -173,15 +156,14 @@ impl Restore {
             filter.operation = Some(newest.id.clone());
         }
         filter.before = Some(Timestamp::parse(&newest.time)?.seconds().saturating_add(1));
-        if is_range && !self.yes && !self.dry_run {
+        if is_range && !self.yes && !dry_run {
             confirm(list.changes)?;
         }
         let (mut restored, mut skipped, mut after) = (Vec::new(), Vec::new(), None::<String>);
         let mut warnings = Vec::new();
         let result = loop {
-            let batch = match with_retries(|_| client.restore_tokens(&filter, after.as_deref(), self.dry_run))
-                .await
-            {
+            let request = RestoreTokens { filter: filter.clone(), after: after.clone(), dry_run };
+            let batch = match with_retries(|_| client.run(&request)).await {
                 Ok(batch) => batch,
                 Err(problem) => break Err(problem),
             };
@@ -199,12 +181,12 @@ impl Restore {
         if result.is_err() && after.is_none() {
             return Ok(result?);
         }
-        report(format, self.dry_run, &restored, &skipped)?;
+        report(format, dry_run, &restored, &skipped)?;
         for token in warnings {
             output::note(&format!("warning: {}: {}", token.serial, token.reason));
         }
         result.context("the restore was interrupted; run the command again to continue")?;
-        anyhow::ensure!(self.dry_run || skipped.is_empty(), "{} skipped", format_count(skipped.len()));
+        anyhow::ensure!(dry_run || skipped.is_empty(), "{} skipped", format_count(skipped.len()));
         Ok(())
     }
 }

@@ -10,13 +10,13 @@ mod status;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
+use tessera_client::{BlockUser, EndSessions, ListGroups, UnblockUser};
 
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, UserRow};
 use tessera_core::import::FILE_BYTES_MAX;
 
-use self::end_sessions::EndSessions;
 use super::prompt::Confirmation;
 use super::resolver::{format_resolvers, resolver_name};
 use super::side_request;
@@ -60,7 +60,7 @@ pub(crate) enum User {
     ///
     /// To list a group's members, use `tessera user status --group NAME`.
     #[command(after_help = "Example:\n  tessera user groups --realm demo")]
-    Groups(groups::Groups),
+    Groups(ListGroups),
     /// Email enrollment links to many users.
     #[command(subcommand)]
     Invitations(invitations::Invitations),
@@ -94,19 +94,12 @@ pub(crate) enum User {
     /// Also ends their sessions, revokes their invitations, and bars them from signing in as an administrator. Their tokens
     /// stay as they are. Requires the `disable` permission in the realm.
     #[command(after_help = "Example:\n  tessera user block alice")]
-    Block(block::BlockArgs),
+    Block(BlockUser),
     /// Lift a user's block.
     ///
     /// Requires the `enable` permission in the realm.
     #[command(after_help = "Example:\n  tessera user unblock alice --realm demo")]
-    Unblock {
-        #[command(flatten)]
-        user: block::BlockArgs,
-        /// Confirm that the user is the person who had this login, and resume the tokens that were suspended when they left
-        /// or were renamed
-        #[arg(long, value_name = "LOGIN")]
-        same_as: Option<String>,
-    },
+    Unblock(UnblockUser),
 }
 
 #[derive(Args, Debug)]
@@ -361,12 +354,12 @@ impl User {
         let list = match self {
             Self::List(list) => list,
             Self::Show(show) => return show.run(client, format).await,
-            Self::Groups(groups) => return groups.run(client, format).await,
+            Self::Groups(request) => return groups::run(&request, client, format).await,
             Self::Status(status) => return status.run(client, format).await,
             Self::Invitations(invitations) => return invitations.run(client, format).await,
-            Self::EndSessions(end) => return end.run(client, format).await,
-            Self::Block(user) => return user.block(client, format).await,
-            Self::Unblock { user, same_as } => return user.unblock(client, format, same_as.as_deref()).await,
+            Self::EndSessions(request) => return end_sessions::run(&request, client, format).await,
+            Self::Block(request) => return block::block(&request, client, format).await,
+            Self::Unblock(request) => return block::unblock(&request, client, format).await,
             Self::Import(import) => return import.run(client, format).await,
         };
         let fields = [("username".to_owned(), list.name)].into_iter().chain(list.matching).collect();

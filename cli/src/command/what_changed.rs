@@ -4,6 +4,7 @@
 //! secrets are already masked.
 
 use std::collections::{BTreeMap, BTreeSet};
+use tessera_client::{DiffConfig, GetConfigHistory};
 
 use tessera_client::{Client, ClientError, ConfigItemDiff};
 use tessera_core::secret::url_password::SECRET_MASK;
@@ -28,10 +29,12 @@ pub(super) async fn in_config<T>(
     items: &[&str],
     change: impl Future<Output = Result<T, ClientError>>,
 ) -> Result<T, ClientError> {
-    let before = or_warn(PURPOSE, client.config_history(None, 1).await);
+    let before =
+        or_warn(PURPOSE, client.run(&GetConfigHistory { item: None, before: None, limit: Some(1) }).await);
     let outcome = change.await?;
     if let Some(before) = before
-        && let Some(mut diff) = or_warn(PURPOSE, client.config_diff(Some(before.current), None).await)
+        && let Some(mut diff) =
+            or_warn(PURPOSE, client.run(&DiffConfig { from: Some(before.current), to: None }).await)
     {
         diff.items.retain(|diff| items.iter().any(|pattern| is_match(pattern, &diff.item)));
         if diff.items.is_empty() {

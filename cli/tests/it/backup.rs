@@ -117,7 +117,7 @@ fn back_up_and_restore(tokens: usize) {
     runtime.block_on(async {
         let stale = target.client().await;
         stale.set_session(Some(old_session));
-        assert!(stale.key_status().await.is_err(), "old sessions must be rejected");
+        assert!(stale.run(&tessera_client::GetKeyStatus).await.is_err(), "old sessions must be rejected");
         let client = target.client().await;
         for_each_token(&client, tokens, |client, number| async move {
             let next = used_otp_count(number);

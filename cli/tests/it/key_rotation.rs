@@ -77,7 +77,7 @@ fn a_rotation_continues_if_the_leader_dies_after_the_switch() {
     runtime.block_on(enroll(&client, 50));
     env.run_ok(&["key", "add", &env.path("cluster.key")]);
     let new_key_loaded_on = |count: usize| {
-        let status = runtime.block_on(client.key_status()).unwrap();
+        let status = runtime.block_on(client.run(&tessera_client::GetKeyStatus)).unwrap();
         status.nodes.iter().filter(|node| node.keys.contains(&2)).count() == count
     };
     wait_until("all nodes have read the new key", || new_key_loaded_on(3));
@@ -88,12 +88,12 @@ fn a_rotation_continues_if_the_leader_dies_after_the_switch() {
         .find(|node| node["role"] == "leader")
         .and_then(|node| node["id"].as_u64())
         .unwrap();
-    let rotation = runtime.block_on(client.rotate_key(Some(2))).unwrap();
+    let rotation = runtime.block_on(client.run(&tessera_client::RotateKey { key: Some(2) })).unwrap();
     assert_eq!((rotation.from, rotation.to), (1, 2));
     env.kill(leader);
     wait_until("everything is sealed under the new key", || {
         runtime
-            .block_on(client.key_status())
+            .block_on(client.run(&tessera_client::GetKeyStatus))
             .is_ok_and(|status| status.current == Some(2) && status.stale == 0)
     });
     for number in 0..50 {

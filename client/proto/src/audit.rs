@@ -3,6 +3,28 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::operation::{Route, operation};
+
+/// Shows how far back the audit log reaches, its size and its gaps.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct GetAuditStatus;
+
+operation!(GetAuditStatus, Route::get("/audit/status"), AuditStatus);
+
+/// Returns the public key that verifies audit log signatures.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct GetAuditKey;
+
+operation!(GetAuditKey, Route::get("/audit/key"), AuditKey);
+
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AuditKey {
+    /// The signature algorithm, always `Ed25519`.
+    pub algorithm: String,
+    /// The public key in PEM format.
+    pub public_key: Option<String>,
+}
+
 /// Audit log rows that are lost on all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 pub struct AuditGap {

@@ -1,9 +1,130 @@
 //! Membership, snapshots, cluster keys and the comparison of states.
 
+use clap::Args;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::operation::{Route, operation};
 use crate::secret::{Secret, plain};
+
+/// Issues a join token for a new node.
+///
+/// The token is shown only once. Each call allocates a new node ID.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, Args)]
+pub struct IssueJoinToken {
+    /// The member that the new node replaces.
+    #[arg(skip)]
+    pub replaces: Option<u64>,
+    /// The lifetime of the join token in seconds; an hour by default, and a week at most.
+    #[arg(long, value_name = "SECONDS")]
+    pub lifetime: Option<u64>,
+}
+
+operation!(IssueJoinToken, Route::post("/cluster/token"), JoinToken);
+
+/// Removes a member from the cluster.
+///
+/// Returns once the removal has started, and `/cluster/status` shows its progress. A removal that would lose quorum is
+/// error -311. The call is safe to repeat: `begun` is `false` if the node was already removed.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RemoveNode {
+    /// The node's ID.
+    pub node: u64,
+}
+
+operation!(RemoveNode, Route::post("/cluster/remove"), NodeRemoval);
+
+/// Removes this node from the cluster.
+///
+/// The node immediately reports not ready, serves clients for another `http.drain_seconds`, and stops.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct LeaveCluster {
+    /// Remain a member until the node receives SIGTERM.
+    #[serde(default)]
+    pub on_stop: bool,
+}
+
+operation!(LeaveCluster, Route::post("/cluster/leave"), NodeRemoval);
+
+/// Transfers leadership to a member.
+///
+/// Returns once the member is the leader. The call is safe to repeat.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TransferLeadership {
+    /// The node's ID.
+    pub node: u64,
+}
+
+operation!(TransferLeadership, Route::post("/cluster/transfer"), LeaderTransfer);
+
+/// Triggers a snapshot on cluster members.
+///
+/// Returns once the snapshots have started. The call is safe to repeat.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, Args)]
+pub struct TakeSnapshot {
+    /// The node's ID; all nodes if omitted.
+    #[arg(value_name = "ID")]
+    pub node: Option<u64>,
+}
+
+operation!(TakeSnapshot, Route::post("/cluster/snapshot"), Vec<SnapshotBegun>);
+
+/// Compares state across all nodes.
+///
+/// Creates a checkpoint and waits for each node's digest. `complete` is true if all nodes have answered.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct CompareStates {
+    /// For how many seconds to wait for slow nodes, from 1 to 15.
+    pub limit: Option<u64>,
+}
+
+operation!(CompareStates, Route::post("/cluster/compare").repeatable(), StateComparison);
+
+/// Records that a backup has just been stored and verified.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ConfirmBackup;
+
+operation!(ConfirmBackup, Route::post("/cluster/backup/verified"), bool);
+
+/// Lists the cluster keys and their usage.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct GetKeyStatus;
+
+operation!(GetKeyStatus, Route::get("/cluster/keys"), KeyStatus);
+
+/// Rotates to a new cluster key.
+///
+/// All members must be reachable and have the key. Poll `/cluster/keys` until `stale`, the number of secrets under other
+/// keys, is 0. The call is safe to repeat.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RotateKey {
+    /// The key's ID; by default, this node's newest key.
+    pub key: Option<u32>,
+}
+
+operation!(RotateKey, Route::post("/cluster/keys/rotate"), KeySwitch);
+
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct NodeRemoval {
+    pub node: u64,
+    /// False if the node was already removed, or if it leaves only when it is stopped.
+    pub begun: bool,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct LeaderTransfer {
+    pub leader: u64,
+    /// Duration of the transfer, excluding the preliminary checks.
+    pub milliseconds: u64,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct KeySwitch {
+    /// The ID of the previous key.
+    pub from: u32,
+    /// The ID of the new current key.
+    pub to: u32,
+}
 
 /// The node id and single-use token that a new node uses to join the cluster.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
@@ -11,8 +132,7 @@ pub struct JoinToken {
     /// The new node's ID, which must appear in its certificate.
     pub node: u64,
     /// The join token. It is shown only once.
-    #[serde(with = "plain")]
-    #[schemars(with = "String")]
+    #[serde(serialize_with = "plain")]
     pub token: Secret,
     /// Unix timestamp in seconds.
     pub expires: u64,

@@ -1,7 +1,127 @@
 //! The configuration's history, and what a change would do.
 
+use clap::Args;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::operation::{Route, operation};
+
+/// Lists changes to the configuration.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+pub struct GetConfigHistory {
+    /// Show only changes to items whose path contains this text, such as `policies.vpn`.
+    pub item: Option<String>,
+    /// Show only changes below this version.
+    #[arg(skip)]
+    pub before: Option<u64>,
+    /// The maximum number of changes; 50 by default.
+    #[arg(long)]
+    pub limit: Option<usize>,
+}
+
+operation!(GetConfigHistory, Route::get("/system/config/history"), ConfigHistory);
+
+/// Compares two versions of the configuration.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DiffConfig {
+    /// The older version; by default, the one before `to`.
+    pub from: Option<u64>,
+    /// The newer version; by default, the current one.
+    pub to: Option<u64>,
+}
+
+operation!(DiffConfig, Route::get("/system/config/diff"), ConfigDiff);
+
+/// Restores an earlier configuration, as a new version.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RollbackConfig {
+    /// The version to restore.
+    pub version: Option<u64>,
+    /// Instead of `version`, the single change to revert.
+    pub undo: Option<u64>,
+    #[serde(flatten)]
+    pub options: ChangeOptions,
+}
+
+operation!(RollbackConfig, Route::post("/system/config/rollback").listing(), ConfigReport);
+
+/// Returns the whole configuration, with secrets masked.
+///
+/// The value has the structure of the file that `tessera config export` writes.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ExportConfig;
+
+operation!(ExportConfig, Route::get("/system/config/export"), serde_json::Value);
+
+/// Applies a configuration in one transaction.
+///
+/// `file` is JSON as from `/system/config/export`, with the structure of the configuration file but without references.
+/// A masked secret keeps its stored value.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, Args)]
+pub struct ApplyConfig {
+    /// Also remove the items that the file lacks.
+    ///
+    /// This applies to all sections, and resets settings to their defaults. An empty file is rejected.
+    ///
+    /// Pruning keeps the admin realm, `site_name`, the choice of default realm and providers, imported resolvers, and the
+    /// settings that say how long data is kept. It also keeps roles, administrators' exemptions, the portal's policy and
+    /// the passkey domain, unless the file has a policy of the same kind, as an export does.
+    #[serde(default)]
+    #[arg(long)]
+    pub prune: bool,
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub options: ChangeOptions,
+}
+
+operation!(ApplyConfig, Route::post("/system/config/apply").upload(), ConfigReport);
+
+/// The options of a file and of a rollback.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, Args)]
+#[serde(default)]
+pub struct ChangeOptions {
+    /// Run every check and show the changes, but store nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Proceed even if administrators could be locked out.
+    ///
+    /// You need this if you could no longer change the configuration, or if no local Owner would remain. You also need it
+    /// if someone who tried to log in during the last week would need fewer factors, to swap a resolver that policies
+    /// depend on, and to hand an application's addresses or RADIUS clients back to the policies.
+    #[arg(long)]
+    pub enforce: bool,
+    /// Remove realms and resolvers even if they have tokens.
+    #[arg(long)]
+    pub orphan_tokens: bool,
+    /// Fail unless the configuration is at this version.
+    #[arg(long, value_name = "VERSION")]
+    pub expected_version: Option<u64>,
+}
+
+/// Shows whether users can enroll their first token themselves.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct GetSelfEnrollment;
+
+operation!(GetSelfEnrollment, Route::get("/system/getSelfEnrollment"), SelfEnrollment);
+
+/// Turns self-enrollment on or off.
+///
+/// Writes the policies `self_enrollment` and `self_enrollment_portal`.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, Args)]
+pub struct SetSelfEnrollment {
+    /// Whether users without a token may sign in to the portal and enroll one.
+    #[arg(skip)]
+    pub enabled: bool,
+    /// Let enrolled users manage their tokens even if `enabled` is false.
+    #[serde(default)]
+    #[arg(skip)]
+    pub portal: bool,
+    /// The URL at which users reach the cluster; its host becomes the domain of passkeys. By default, `selfservice.url`.
+    #[arg(long = "public-url", value_name = "URL")]
+    pub url: Option<String>,
+}
+
+operation!(SetSelfEnrollment, Route::post("/system/setSelfEnrollment"), bool);
 
 /// A page of the configuration history.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]

@@ -1,7 +1,36 @@
 //! The job that retires orphaned and unused tokens.
 
+use clap::Args;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::operation::{Route, operation};
+
+/// Returns the state of the leavers job.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct GetLeaversStatus;
+
+operation!(GetLeaversStatus, Route::get("/system/leavers/status"), LeaversStatus);
+
+/// Lists what the leavers job would change now.
+///
+/// Also requires permission to see the tokens of all realms.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PlanLeavers;
+
+operation!(PlanLeavers, Route::get("/system/leavers/plan").listing(), LeaversPlan);
+
+/// Starts the leavers job.
+///
+/// Requires the Owner role. The result appears in `/system/leavers/status`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+pub struct RunLeavers {
+    /// Apply the plan with this ID even if it changes more than 1 % of the tokens.
+    #[arg(long, value_name = "PLAN")]
+    pub approve: Option<String>,
+}
+
+operation!(RunLeavers, Route::post("/system/leavers/run"), bool);
 
 /// The state of the leavers job.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]

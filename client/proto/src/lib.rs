@@ -1,7 +1,23 @@
-//! The replies of Tessera's own API. The server, the client and the CLI all use these types, and their doc comments describe
-//! them in `/openapi.json`.
+//! The operations of Tessera's own API, and their replies.
 //!
-//! LinOTP's and privacyIDEA's replies are not here: the client reads those with types of its own, because shared types would
+//! An operation is a struct whose fields are its parameters, followed by a line that names its route and reply:
+//!
+//! ```ignore
+//! /// Removes an event sink.
+//! #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+//! pub struct RemoveSink {
+//!     /// The name of the event sink.
+//!     pub name: String,
+//! }
+//!
+//! operation!(RemoveSink, Route::post("/system/delSink"), bool);
+//! ```
+//!
+//! The server reads the request into it, `Client::run` sends it, and a command flattens it into its options. The doc
+//! comments are the text of `/openapi.json`, of `--help` and of the reference, so they must suit all three. A secret is
+//! `#[arg(skip)]`, because commands read it from a file.
+//!
+//! LinOTP's and privacyIDEA's calls are not here: the client reads their replies with types of its own, because shared types would
 //! hide an incompatibility.
 //!
 //! A schema's name becomes a class in generated clients, so it never changes. `#[schemars(rename)]` keeps it where the Rust
@@ -11,10 +27,15 @@ mod admin;
 mod application;
 mod audit;
 mod cluster;
+mod comma_list;
 mod config;
+mod description;
+mod doctor;
 mod invitation;
 mod leavers;
 pub mod migration;
+mod named_enum;
+mod operation;
 mod radius;
 mod resolver;
 pub mod secret;
@@ -27,8 +48,11 @@ pub use application::*;
 pub use audit::*;
 pub use cluster::*;
 pub use config::*;
+pub use description::*;
+pub use doctor::*;
 pub use invitation::*;
 pub use leavers::*;
+pub use operation::{Operation, RequestClass, Route, Verb};
 pub use radius::*;
 pub use resolver::*;
 pub use secret::Secret;

@@ -3,6 +3,96 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::operation::{Route, operation};
+
+/// Creates or updates up to 500 tokens from another server.
+///
+/// Counters only move forward. Changes and deletions that were made in Tessera are kept. A forward token must come after
+/// its target. In a dry run, realms, resolvers and those targets need not exist yet.
+///
+/// `file` is a JSON array of at most 16 MiB. It contains secrets, so send it only over HTTPS. A token has `serial`,
+/// `token_type`, `description`, `active`, `created_at`, `seed` (hex), `device_pin`, `pin`, `owner` (`resolver` and
+/// `user_id`), `realms`, `digits`, `count_window`, `sync_window`, `fail_count_max`, `info` (LinOTP's token info keys) and
+/// `usage` (`next_counter`, `fail_count`, `time_shift`, `count_auth`, `count_auth_success`, `last_match_at` and
+/// `last_success_at`). Times are Unix seconds.
+///
+/// `pin` is `"unset"`, `{"plain": PIN}` or `{"hashed": HASH}`, and a `pw` token may have `"password_hash": HASH` instead
+/// of `seed`. `HASH` is `{"salted_sha256": {"salt": HEX, "digest": HEX}}` or
+/// `{"crypt": {"hash": "$argon2id$…", "pepper": ""}}`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MigrateTokens {
+    /// Only report what would change.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+operation!(MigrateTokens, Route::post("/migration/tokens").upload(), Vec<MigrationResult>);
+
+/// Compares up to 500 tokens from another server with their migrated copies.
+///
+/// `file` is as for `/migration/tokens`. The reply names the fields that differ, never their values.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct CompareTokens;
+
+operation!(CompareTokens, Route::post("/migration/compare").upload(), Vec<TokenComparison>);
+
+/// Creates local administrators with another server's password hashes.
+///
+/// `file` is a JSON array of up to 500 administrators and 1 MiB. Each is `{"username": NAME, "password": HASH}`, with
+/// `HASH` as for `/migration/tokens`. An administrator who already exists keeps their password.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MigrateAdmins {
+    /// The admin realm's resolvers, as for `/system/setRealm`. Their users keep the scopes that have no policy.
+    pub resolvers: Option<String>,
+    /// Only report what would change.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+operation!(MigrateAdmins, Route::post("/migration/admins").upload(), Vec<MigrationResult>);
+
+/// Writes another server's policies in one transaction.
+///
+/// Nothing is written if any policy fails, or if the policies would lock the caller out. `file` is a JSON array of up to
+/// 2,000 policies and 1 MiB. Each has `name`, `scope`, `action`, `realm`, `active`, and optionally `user`, `client` and
+/// `time`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MigratePolicies {
+    /// Only report what would change.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+operation!(MigratePolicies, Route::post("/migration/policies").upload(), Vec<MigrationResult>);
+
+/// Records the checksum of another server's exported audit log.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RecordAuditExport {
+    /// The name of the file.
+    pub name: String,
+    /// The SHA-256 of the file, in hex.
+    pub sha256: String,
+}
+
+operation!(RecordAuditExport, Route::post("/migration/audit"), bool);
+
+/// Returns the progress of a migration.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct GetMigrationStatus;
+
+operation!(GetMigrationStatus, Route::get("/migration/status").listing(), MigrationStatus);
+
+/// Lists token counters and the changes since the migration.
+///
+/// A page has 1,000 tokens. Unused TANs are listed as their salts.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ListMigrationChanges {
+    /// The `next` value of the previous page.
+    pub after: Option<String>,
+}
+
+operation!(ListMigrationChanges, Route::get("/migration/changes").listing(), TokenChanges);
+
 /// The users of a resolver.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[schemars(rename = "MigrationUsers")]

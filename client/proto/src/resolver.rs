@@ -1,7 +1,49 @@
 //! Directory groups, and the replacement of a resolver.
 
+use clap::Args;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::operation::{Route, operation};
+
+/// Lists directory groups with their member counts.
+///
+/// Requires the `userlist` permission.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+pub struct ListGroups {
+    /// The realm to list; omit for all permitted realms.
+    #[arg(long)]
+    pub realm: Option<String>,
+    /// Reload the groups from the resolvers first.
+    #[serde(default)]
+    #[arg(skip = true)]
+    pub refresh: bool,
+}
+
+operation!(ListGroups, Route::get("/admin/grouplist").listing(), GroupList);
+
+/// Replaces a resolver in all tokens, realms, applications, policies and roles at once.
+///
+/// Requires the Owner role. Users are matched by login, and groups by ID or name.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+pub struct ReplaceResolver {
+    /// The resolver in use.
+    #[arg(value_name = "OLD")]
+    pub from: String,
+    /// The resolver that takes its place.
+    #[arg(value_name = "NEW")]
+    pub to: String,
+    /// Show what would change and what has no match, without changing anything.
+    #[serde(default)]
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Proceed although a group has no match, a rule would apply to other users, or most tokens would stop working.
+    #[serde(default)]
+    #[arg(long)]
+    pub force: bool,
+}
+
+operation!(ReplaceResolver, Route::post("/tools/replace_resolver").listing(), ResolverReplacement);
 
 /// A group in a directory.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]

@@ -1,10 +1,16 @@
 //! A string type that keeps secrets out of logs.
 
+use std::borrow::Cow;
 use std::fmt;
 
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Deserializer, Serialize as _, Serializer};
+use subtle::ConstantTimeEq as _;
 use zeroize::Zeroizing;
 
-/// A secret string. It has no `Display`, its `Debug` prints only the type name, and it is zeroized on drop.
+/// A plaintext password, PIN or seed. It is zeroized on drop, never printed, and compared in constant time.
+///
+/// It has no `Serialize`, so that no record can hold one by mistake. A field that is sent uses [`plain`].
 #[derive(Clone, Default)]
 pub struct Secret(Zeroizing<String>);
 
@@ -37,33 +43,41 @@ impl From<&str> for Secret {
     }
 }
 
-/// Plaintext (de)serialisation, for the session file and for replies.
-pub mod plain {
-    use serde::{Deserialize, Deserializer, Serializer};
+impl PartialEq for Secret {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.as_bytes().ct_eq(other.0.as_bytes()).into()
+    }
+}
 
-    use super::Secret;
+impl Eq for Secret {}
 
-    pub fn serialize<S: Serializer>(secret: &Secret, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(secret.expose())
+impl<'de> Deserialize<'de> for Secret {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer).map(Self::new)
+    }
+}
+
+impl JsonSchema for Secret {
+    fn inline_schema() -> bool {
+        true
     }
 
-    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Secret, D::Error> {
-        String::deserialize(deserializer).map(Secret::new)
+    fn schema_name() -> Cow<'static, str> {
+        "Secret".into()
     }
 
-    pub mod optional {
-        use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-        use super::Secret;
-
-        pub fn serialize<S: Serializer>(secret: &Option<Secret>, serializer: S) -> Result<S::Ok, S::Error> {
-            secret.as_ref().map(Secret::expose).serialize(serializer)
-        }
-
-        pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Secret>, D::Error> {
-            Ok(Option::<String>::deserialize(deserializer)?.map(Secret::new))
-        }
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "type": "string", "format": "password" })
     }
+}
+
+/// Serializes a secret as plaintext.
+pub fn plain<S: Serializer>(secret: &Secret, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(secret.expose())
+}
+
+pub fn plain_if_set<S: Serializer>(secret: &Option<Secret>, serializer: S) -> Result<S::Ok, S::Error> {
+    secret.as_ref().map(Secret::expose).serialize(serializer)
 }
 
 #[cfg(test)]

@@ -1,7 +1,104 @@
 //! The token changes that can be undone.
 
+use clap::Args;
+use clap::builder::{NonEmptyStringValueParser, RangedU64ValueParser};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::named_enum::choice_enum;
+use crate::operation::{Route, operation};
+
+/// Lists the token changes that are kept for undo, newest first.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+pub struct ListUndoOperations {
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub filter: UndoFilter,
+    /// The number of operations, at most 1,000; 50 by default.
+    #[arg(long, value_parser = RangedU64ValueParser::<usize>::new().range(1..=1000))]
+    pub limit: Option<usize>,
+}
+
+operation!(ListUndoOperations, Route::get("/admin/undo/list").listing(), UndoOperations);
+
+/// Undoes the changes to up to 100 tokens.
+///
+/// Requires `operation`, `serial`, or `administrator` and `since`. Repeat the call until `next` is null.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+pub struct RestoreTokens {
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub filter: UndoFilter,
+    /// `next` from the previous reply.
+    #[arg(skip)]
+    pub after: Option<String>,
+    /// List the tokens without changing them.
+    #[serde(default)]
+    #[arg(long)]
+    pub dry_run: bool,
+}
+
+operation!(RestoreTokens, Route::post("/admin/undo/restore").listing(), UndoBatch);
+
+/// Selects the changes that meet all of the conditions that are set.
+// The server ignores empty parameters, so an unset shell variable would widen the selection.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, Args)]
+pub struct UndoFilter {
+    /// The ID of an operation, as printed by the command that made the changes.
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    pub operation: Option<String>,
+    /// Select changes made by this administrator or API key.
+    #[arg(long = "by", value_name = "LOGIN", value_parser = NonEmptyStringValueParser::new())]
+    pub administrator: Option<String>,
+    /// Select changes of this kind.
+    #[arg(long, value_name = "KIND")]
+    pub change: Option<UndoAction>,
+    /// Select changes to this token.
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    pub serial: Option<String>,
+    /// The start of the time range, in Unix seconds.
+    #[arg(skip)]
+    pub since: Option<u64>,
+    /// The exclusive end of the time range, in Unix seconds.
+    #[arg(skip)]
+    pub before: Option<u64>,
+}
+
+choice_enum! {
+    /// A kind of change that can be undone. Variants are stored by position, so only append new ones.
+    pub enum UndoAction {
+        Remove = "remove",
+        Disable = "disable",
+        Unassign = "unassign",
+        /// A token that already had an owner was assigned.
+        Reassign = "reassign",
+        SetRealms = "set-realms",
+        /// An import gave the token another seed.
+        Replace = "replace",
+    }
+}
+
+impl UndoAction {
+    /// Returns true if the entry has the whole token and its usage.
+    #[must_use]
+    pub const fn keeps_seed(self) -> bool {
+        matches!(self, Self::Remove | Self::Replace)
+    }
+
+    #[must_use]
+    pub const fn changes_owner(self) -> bool {
+        matches!(self, Self::Unassign | Self::Reassign)
+    }
+}
+
+/// Removes a token and its kept copies, so that it cannot be restored.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PurgeToken {
+    /// The serial number of the token.
+    pub serial: String,
+}
+
+operation!(PurgeToken, Route::post("/admin/purge"), bool);
 
 /// The changes that are kept for undo.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]

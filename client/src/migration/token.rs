@@ -5,7 +5,7 @@ use std::fmt;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use tessera_proto::secret::{Secret, plain};
+use tessera_proto::secret::{Secret, plain, plain_if_set};
 
 /// A token that was read from the old server, with its secrets decrypted.
 #[derive(Clone, Default, Serialize)]
@@ -18,12 +18,12 @@ pub struct MigratedToken {
     pub description: String,
     /// The seed in the format that `token init` expects: hex for OATH tokens, the password for a `pw` token, or the
     /// shared secret as text for a `radius` token.
-    #[serde(serialize_with = "plain::optional::serialize")]
+    #[serde(serialize_with = "plain_if_set")]
     pub seed: Option<Secret>,
     /// Used instead of `seed` if the password of a `pw` token is hashed. `digits` must then be the password's length.
     pub password_hash: Option<ForeignHash>,
     /// The device PIN of an mOTP or OCRA token.
-    #[serde(serialize_with = "plain::optional::serialize")]
+    #[serde(serialize_with = "plain_if_set")]
     pub device_pin: Option<Secret>,
     /// The PIN that the user enters with the OTP.
     pub pin: MigratedPin,
@@ -93,7 +93,7 @@ pub enum MigratedPin {
     #[default]
     Unset,
     /// The PIN was encrypted, so its plaintext is known.
-    Plain(#[serde(serialize_with = "plain::serialize")] Secret),
+    Plain(#[serde(serialize_with = "plain")] Secret),
     /// Only the PIN's hash is known.
     Hashed(ForeignHash),
 }
@@ -107,16 +107,16 @@ pub enum ForeignHash {
         /// The salt in hex.
         salt: String,
         /// The digest in hex.
-        #[serde(serialize_with = "plain::serialize")]
+        #[serde(serialize_with = "plain")]
         digest: Secret,
     },
     /// A hash in the modular crypt format: Argon2, PBKDF2, SHA-crypt or bcrypt.
     Crypt {
         /// The complete hash, such as `$argon2id$v=19$…`.
-        #[serde(serialize_with = "plain::serialize")]
+        #[serde(serialize_with = "plain")]
         hash: Secret,
         /// The text that was put before the password, such as privacyIDEA's `PI_PEPPER`. Empty if there is none.
-        #[serde(serialize_with = "plain::serialize")]
+        #[serde(serialize_with = "plain")]
         pepper: Secret,
     },
 }

@@ -42,6 +42,6 @@ async fn typed_and_untyped_calls_report_warnings() {
 async fn the_cause_of_a_503_survives_the_failover() {
     let server = Server::start(|_| status(503, &error(-311, "rows are missing"))).await;
     let client = builder().url(&server.url).url(Server::closed_port_url()).build().unwrap();
-    let failure = client.audit_status().await.unwrap_err();
+    let failure = client.run(&tessera_client::GetAuditStatus).await.unwrap_err();
     assert!(failure.to_string().contains("rows are missing"), "{failure}");
 }

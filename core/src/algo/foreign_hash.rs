@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
 use crate::algo::pbkdf2;
-use crate::secret::{SecretText, as_plaintext, constant_time_eq};
+use crate::secret::{SecretText, constant_time_eq, plain};
 
 /// Distinguishes a foreign hash from Tessera's own hashes in fields that can hold either.
 const FORMAT_TAG: &str = "foreign-hash-1:";
@@ -32,14 +32,14 @@ pub enum ForeignHash {
     /// LinOTP's hash: SHA-256 over the PIN and then the salt. Both fields are hex-encoded.
     SaltedSha256 {
         salt: String,
-        #[serde(with = "as_plaintext")]
+        #[serde(serialize_with = "plain")]
         digest: SecretText,
     },
     /// A hash in the modular crypt format, computed over the pepper followed by the password.
     Crypt {
-        #[serde(with = "as_plaintext")]
+        #[serde(serialize_with = "plain")]
         hash: SecretText,
-        #[serde(with = "as_plaintext", default)]
+        #[serde(serialize_with = "plain", default)]
         pepper: SecretText,
     },
 }

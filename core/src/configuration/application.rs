@@ -33,7 +33,7 @@ impl Application {
     /// Returns what its users call it.
     #[must_use]
     pub fn title(&self) -> &str {
-        if self.record.wording.title.is_empty() { self.name.as_str() } else { &self.record.wording.title }
+        if self.record.title.is_empty() { self.name.as_str() } else { &self.record.title }
     }
 
     #[must_use]
@@ -82,7 +82,7 @@ impl Application {
 
     #[must_use]
     pub fn allows_method(&self, method: TokenType) -> bool {
-        self.record.kind.can_carry(method)
+        can_carry(self.record.kind, method)
             && self
                 .record
                 .methods
@@ -129,51 +129,15 @@ pub fn hash_key(key: &str) -> [u8; 32] {
     Sha256::digest(key).into()
 }
 
-impl ApplicationKind {
-    pub const ALL: [Self; 5] = [Self::Radius, Self::Pam, Self::Api, Self::Oidc, Self::Linotp];
-
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Radius => "radius",
-            Self::Pam => "pam",
-            Self::Api => "api",
-            Self::Oidc => "oidc",
-            Self::Linotp => "linotp",
+/// Returns false if the method needs a browser or a picture, and the connection carries only text. The sign-in pages of
+/// OpenID Connect accept only second factors, and browsers have dropped U2F.
+#[must_use]
+pub const fn can_carry(kind: ApplicationKind, method: TokenType) -> bool {
+    match kind {
+        ApplicationKind::Api | ApplicationKind::Linotp => true,
+        ApplicationKind::Oidc => is_second_factor(method) && !matches!(method, TokenType::U2f),
+        ApplicationKind::Radius | ApplicationKind::Pam => {
+            !matches!(method, TokenType::Fido2 | TokenType::U2f | TokenType::Qr)
         }
-    }
-
-    #[must_use]
-    pub fn find(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.name().eq_ignore_ascii_case(name))
-    }
-
-    /// Returns false if the method needs a browser or a picture, and the connection carries only text. The
-    /// sign-in pages of OpenID Connect accept only second factors, and browsers have dropped U2F.
-    #[must_use]
-    pub const fn can_carry(self, method: TokenType) -> bool {
-        match self {
-            Self::Api | Self::Linotp => true,
-            Self::Oidc => is_second_factor(method) && !matches!(method, TokenType::U2f),
-            Self::Radius | Self::Pam => !matches!(method, TokenType::Fido2 | TokenType::U2f | TokenType::Qr),
-        }
-    }
-}
-
-impl FirstFactor {
-    pub const ALL: [Self; 3] = [Self::Password, Self::Pin, Self::Application];
-
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Password => "password",
-            Self::Pin => "pin",
-            Self::Application => "application",
-        }
-    }
-
-    #[must_use]
-    pub fn find(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|factor| factor.name().eq_ignore_ascii_case(name))
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::secret::{SecretText, as_plaintext};
+use crate::secret::{SecretText, plain};
 
 /// The OTP placeholder in SMS and e-mail templates.
 pub const OTP_PLACEHOLDER: &str = "<otp>";
@@ -50,7 +50,7 @@ fn fill<V: AsRef<str>>(text: &str, value_of: impl Fn(&str) -> Option<V>) -> Stri
 pub struct Content {
     /// Phone number or e-mail address.
     pub to: String,
-    #[serde(with = "as_plaintext")]
+    #[serde(serialize_with = "plain")]
     pub otp: SecretText,
     pub serial: String,
     pub transaction: String,

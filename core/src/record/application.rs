@@ -1,6 +1,8 @@
 //! An application: something that people log in to.
 
+use std::mem::take;
 use std::sync::Arc;
+use tessera_proto::{ApplicationKind, FirstFactor};
 
 use serde::{Deserialize, Serialize};
 
@@ -27,24 +29,26 @@ pub struct ApplicationV1 {
     /// Whether the first factor alone gets a challenge for the OTP. Stored in [`ApplicationV2`].
     #[serde(skip)]
     pub prompts_for_otp: bool,
-    /// Stored in [`ApplicationV3`].
+    /// What users see instead of the name, or empty. This field and the later ones are stored as [`ApplicationOption`]s.
     #[serde(skip)]
-    pub wording: WordingV1,
-}
-
-/// How an administrator describes an application to its users. Either text may be empty.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WordingV1 {
     pub title: Box<str>,
-    /// What to type there, which only someone who knows the client's form can say.
+    /// What to type there, which only someone who knows the client's form can say. May be empty.
+    #[serde(skip)]
     pub instructions: Box<str>,
 }
 
-/// The encoding of an application with a title or instructions.
+/// An option that does not have its default. Variants are stored by position, so only append new ones.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ApplicationOption {
+    Title(Box<str>),
+    Instructions(Box<str>),
+}
+
+/// The encoding of an application with any [`ApplicationOption`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplicationV3 {
     pub base: ApplicationV2,
-    pub wording: WordingV1,
+    pub options: Vec<ApplicationOption>,
 }
 
 /// The long encoding, for an application with an OTP prompt or OpenID Connect options.
@@ -56,20 +60,46 @@ pub struct ApplicationV2 {
 }
 
 impl Record {
+    /// Chooses the shortest form that can hold the application.
+    #[must_use]
+    pub fn application(mut base: ApplicationV1) -> Self {
+        let later = [
+            (!base.title.is_empty()).then(|| ApplicationOption::Title(take(&mut base.title))),
+            (!base.instructions.is_empty())
+                .then(|| ApplicationOption::Instructions(take(&mut base.instructions))),
+        ];
+        let later: Vec<_> = later.into_iter().flatten().collect();
+        let options = base.connection.oidc.as_mut().map(|client| take(&mut client.options));
+        let (options, prompts_for_otp) = (options.unwrap_or_default(), take(&mut base.prompts_for_otp));
+        if !later.is_empty() {
+            let base = ApplicationV2 { base, options, prompts_for_otp };
+            Self::ApplicationV3(Arc::new(ApplicationV3 { base, options: later }))
+        } else if prompts_for_otp || options != OidcOptionsV1::default() {
+            Self::ApplicationV2(Arc::new(ApplicationV2 { base, options, prompts_for_otp }))
+        } else {
+            Self::Application(Arc::new(base))
+        }
+    }
+
     /// Returns an application in any of its encodings.
     #[must_use]
     pub fn to_application(&self) -> Option<Arc<ApplicationV1>> {
         if let Self::Application(application) = self {
             return Some(application.clone());
         }
-        let (long, wording) = if let Self::ApplicationV3(worded) = self {
-            (&worded.base, worded.wording.clone())
+        let (long, options) = if let Self::ApplicationV3(record) = self {
+            (&record.base, record.options.clone())
         } else {
             let Self::ApplicationV2(long) = self else { return None };
-            (&**long, WordingV1::default())
+            (&**long, Vec::new())
         };
-        let mut application =
-            ApplicationV1 { prompts_for_otp: long.prompts_for_otp, wording, ..long.base.clone() };
+        let mut application = ApplicationV1 { prompts_for_otp: long.prompts_for_otp, ..long.base.clone() };
+        for option in options {
+            match option {
+                ApplicationOption::Title(title) => application.title = title,
+                ApplicationOption::Instructions(instructions) => application.instructions = instructions,
+            }
+        }
         if let Some(client) = &mut application.connection.oidc {
             client.options.clone_from(&long.options);
         }
@@ -92,7 +122,8 @@ impl ApplicationV1 {
             grace_until: None,
             replies: Vec::new(),
             prompts_for_otp: false,
-            wording: WordingV1::default(),
+            title: Box::default(),
+            instructions: Box::default(),
         }
     }
 
@@ -122,29 +153,6 @@ impl ApplicationV1 {
             self.connection.oidc.iter().flat_map(|client| client.options.claimed_groups.iter().flatten());
         self.groups.iter().chain(self.replies.iter().filter_map(|reply| reply.group.as_ref())).chain(claimed)
     }
-}
-
-/// Variants are stored by position, so only append new ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum ApplicationKind {
-    Radius,
-    Pam,
-    Api,
-    Oidc,
-    /// Follows LinOTP's rules: the request and the policies decide. Only `enabled` and `connection` apply.
-    Linotp,
-}
-
-/// Variants are stored by position, so only append new ones.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum FirstFactor {
-    /// The directory password.
-    #[default]
-    Password,
-    /// The token's PIN, which must not be empty.
-    Pin,
-    /// The application checks a first factor itself.
-    Application,
 }
 
 /// What identifies an application's requests. No two applications share any of it, but the networks of

@@ -1,12 +1,12 @@
 //! OpenID Connect clients, sessions, subjects and signing keys.
 
 use std::sync::Arc;
+use tessera_proto::SigningAlgorithm;
 
 use serde::{Deserialize, Serialize};
 
 use super::group::GroupV1;
 use super::{SessionV1, TokenType};
-use crate::named_enum;
 use crate::secret::Sealed;
 use crate::time::UnixMillis;
 use crate::user::{ApplicationName, Serial};
@@ -73,23 +73,6 @@ pub struct RotationV1 {
     pub replaced_hash: [u8; 32],
     /// Together with the replaced token, this yields its successor again.
     pub salt: [u8; 32],
-}
-
-named_enum! {
-    /// Variants are stored by position, so only append new ones.
-    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-    pub enum SigningAlgorithm {
-        #[default]
-        Rs256 = "RS256",
-        Es256 = "ES256",
-    }
-}
-
-impl SigningAlgorithm {
-    #[must_use]
-    pub fn find(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|algorithm| algorithm.name().eq_ignore_ascii_case(name))
-    }
 }
 
 /// A browser's single sign-on session. It holds its codes and access tokens, so that they end with it.

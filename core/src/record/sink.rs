@@ -1,6 +1,7 @@
 //! Records for event sinks. Enum variants are stored by position, so only append new ones.
 
 use std::collections::BTreeMap;
+use tessera_proto::{SinkFormat, SinkFraming};
 
 use serde::{Deserialize, Serialize};
 
@@ -30,23 +31,6 @@ pub struct SinkFilterV1 {
     /// Event types. A trailing `*` matches any suffix, and a leading `!` excludes.
     pub types: Vec<Box<str>>,
     pub realms: Vec<RealmName>,
-}
-
-named_enum! {
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-    pub enum SinkFormat {
-        Json = "json",
-        Cef = "cef",
-        /// JSON in the envelope of Splunk's HTTP Event Collector.
-        Splunk = "splunk",
-    }
-}
-
-impl SinkFormat {
-    #[must_use]
-    pub fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name))
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,26 +72,6 @@ impl From<StoredSyslogOptions> for SyslogOptions {
             StoredSyslogOptions::Newline => SinkFraming::Newline.into(),
             StoredSyslogOptions::Extended(framing, is_strict) => Self { framing, is_strict },
         }
-    }
-}
-
-named_enum! {
-    /// How syslog messages are delimited (RFC 6587, section 3.4).
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-    pub enum SinkFraming {
-        OctetCounting = "octet-counting",
-        Newline = "newline",
-        /// Newlines, unless the server rejects them. Stored only for `tcp://`.
-        Auto = "auto",
-        /// Lines with a BSD header, for servers that do not parse RFC 5424.
-        Bsd = "bsd",
-    }
-}
-
-impl SinkFraming {
-    #[must_use]
-    pub fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name))
     }
 }
 

@@ -1,39 +1,11 @@
 //! What is kept of a token so that a change to it can be undone.
 
 use serde::{Deserialize, Serialize};
+use tessera_proto::UndoAction;
 
 use super::token::{TokenV1, UsageV1};
-use crate::named_enum;
 use crate::time::UnixMillis;
 use crate::user::{ResolverSpec, Serial};
-
-named_enum! {
-    /// A kind of change that can be undone. Variants are stored by position, so only append new ones.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-    pub enum UndoAction {
-        Remove = "remove",
-        Disable = "disable",
-        Unassign = "unassign",
-        /// `admin/assign` on a token that already had an owner.
-        Reassign = "reassign",
-        SetRealms = "set-realms",
-        /// An import gave the token another seed.
-        Replace = "replace",
-    }
-}
-
-impl UndoAction {
-    /// Returns true if the entry has the whole token and its usage.
-    #[must_use]
-    pub const fn keeps_seed(self) -> bool {
-        matches!(self, Self::Remove | Self::Replace)
-    }
-
-    #[must_use]
-    pub const fn changes_owner(self) -> bool {
-        matches!(self, Self::Unassign | Self::Reassign)
-    }
-}
 
 /// Variants are stored by position, so only append new ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

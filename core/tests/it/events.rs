@@ -136,8 +136,15 @@ fn urls_are_parsed_or_rejected_with_the_cause() {
 }
 
 fn set(url: &str, secrets: &[(SinkSecret, &str)]) -> SetSink {
-    let secrets = secrets.iter().map(|&(kind, text)| (kind, text.into())).collect();
-    SetSink { name: "siem".to_owned(), url: Some(url.to_owned()), secrets, ..SetSink::default() }
+    let sent = |wanted| secrets.iter().find(|(kind, _)| *kind == wanted).map(|&(_, text)| text.into());
+    SetSink {
+        name: "siem".to_owned(),
+        url: Some(url.to_owned()),
+        secret: sent(SinkSecret::Signing),
+        authorization: sent(SinkSecret::Authorization),
+        proxy: sent(SinkSecret::Proxy),
+        ..SetSink::default()
+    }
 }
 
 fn state_with_webhook() -> TestState {
@@ -173,7 +180,7 @@ fn invalid_changes_name_their_parameter() {
             "authorization",
         ),
         (SetSink { batch_size: Some(0), ..same() }, "batch_size"),
-        (SetSink { is_new: Some(true), ..same() }, "name"),
+        (SetSink { new: Some(true), ..same() }, "name"),
     ] {
         let refusal = state.run(&request).unwrap_err();
         assert_eq!(refusal.parameter(), Some(parameter), "{refusal}");
@@ -222,7 +229,7 @@ fn detected_framing_is_kept_until_the_url_or_framing_changes() {
         state.run(&change).unwrap();
         let expected = if is_kept { SinkFraming::Newline } else { SinkFraming::Auto };
         assert_eq!(cursor::framing(&state, name, sink), expected);
-        state.run(&RemoveSink(name.clone())).unwrap();
+        state.run(&RemoveSink { name: name.to_string() }).unwrap();
         assert_eq!(state.record(&Key::SinkFraming(name.clone())), None);
     }
 }
@@ -231,7 +238,7 @@ fn detected_framing_is_kept_until_the_url_or_framing_changes() {
 fn only_a_new_webhook_that_checks_signatures_gets_a_secret() {
     for (request, is_signed) in [
         (SetSink { framing: Some(SinkFraming::Auto), ..set("tcp://a", &[]) }, false),
-        (SetSink { is_strict: Some(true), ..set("tls://a", &[]) }, false),
+        (SetSink { strict_confirmation: Some(true), ..set("tls://a", &[]) }, false),
         (SetSink { framing: Some(SinkFraming::Bsd), ..set("tcp://a", &[]) }, false),
         (SetSink { format: Some(SinkFormat::Splunk), ..set("https://a", &[]) }, false),
         (set("https://a", &[(SinkSecret::Proxy, "http://me:hush@p:3128")]), true),
@@ -272,7 +279,7 @@ fn cursor_only_advances_and_is_removed_with_its_sink() {
     state.run(&advance(5)).unwrap();
     assert_eq!(cursor::read(&state, name).position, 9);
     assert_eq!((Configuration::load(&state).revision, state.audit.len()), (configuration.revision, rows));
-    state.run(&RemoveSink(name.clone())).unwrap();
+    state.run(&RemoveSink { name: name.to_string() }).unwrap();
     state.run(&advance(12)).unwrap();
     assert_eq!(state.record(&Key::SinkCursor(name.clone())), None);
 }

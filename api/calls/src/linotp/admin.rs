@@ -1,9 +1,7 @@
 //! `/admin`: administrator sessions and token management.
 
-pub(crate) mod block;
 pub(crate) mod check_status;
 pub(crate) mod copy;
-pub(crate) mod endsessions;
 pub(crate) mod find;
 pub(crate) mod getsession;
 pub(crate) mod init;

@@ -5,9 +5,7 @@
 
 pub(crate) mod auditlog;
 pub(crate) mod export;
-pub(crate) mod key;
 pub(crate) mod search;
-pub(crate) mod status;
 
 use bytes::Bytes;
 use http::HeaderValue;

@@ -8,17 +8,16 @@ use tessera_core::decide::rights::Right;
 use tessera_core::policy::catalogue::{access, cluster};
 
 use super::admin::{
-    self, block, copy, endsessions, find, getsession, init, invite, lifecycle, loadtokens, login, logout,
-    losttoken, owner, resync, set, set_validity, show, testresolver, unpair, userlist, why,
+    self, copy, find, getsession, init, invite, lifecycle, loadtokens, login, logout, losttoken, owner,
+    resync, set, set_validity, show, testresolver, unpair, userlist, why,
 };
 use super::api_v2::{realms, resolvers, tokens};
-use super::audit::{auditlog, export, key, search, status as audit_status};
+use super::audit::{auditlog, export, search};
 use super::gettoken::{getmultiotp, getotp};
 use super::manage::{self, context, users};
 use super::reporting::{self, list};
-use super::system::applications::{self, listing};
-use super::system::{config, policy, provider, radius_clients, realm, resolver, security_module, support};
-use super::tools::{import_users, migrate_resolver, replace_resolver, set_password};
+use super::system::{config, policy, provider, realm, resolver, security_module, support};
+use super::tools::{import_users, migrate_resolver, set_password};
 use super::validate::{
     check, check_s, check_status, check_t, check_yubikey, facets, ok_and_fail, passkey, phone, samlcheck,
     simplecheck, smspin,
@@ -32,7 +31,6 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         add_login_routes,
         add_system_routes,
         add_policy_routes,
-        add_radius_client_routes,
         add_api_v2_routes,
         add_manage_routes,
         add_monitoring_routes,
@@ -40,23 +38,6 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
     ]
     .into_iter()
     .fold(table, |table, add| add(table))
-}
-
-fn add_radius_client_routes(table: RouteTable) -> RouteTable {
-    routes! { table;
-        Any "/system/getApplications", requires_action(&access::READ) => listing::{list, LIST};
-        Post "/system/setApplication", requires_action(&access::WRITE) => applications::{set, SET};
-        Post "/system/setApplicationKey", requires_action(&access::WRITE) => applications::{add_key, ADD_KEY};
-        Post "/system/delApplicationKey", requires_action(&access::WRITE) => applications::{revoke_key, REVOKE_KEY};
-        Any "/system/getSigningKeys", requires_action(&access::READ) => applications::signing_keys::{list, LIST};
-        Post "/system/rotateSigningKeys", requires_action(&access::WRITE) => applications::signing_keys::{rotate, ROTATE};
-        Post "/system/testApplication", requires_action(&access::WRITE) => applications::{test_application, TEST};
-        Post "/system/delApplication", requires_action(&access::WRITE) => applications::{remove, REMOVE};
-        Any "/system/getRadiusClients", requires_action(&access::READ) => radius_clients::{list, LIST};
-        Post "/system/setRadiusClient", requires_action(&access::WRITE) => radius_clients::{set, SET_RADIUS_CLIENT};
-        Post "/system/delRadiusClient", requires_action(&access::WRITE) => radius_clients::{remove, REMOVE};
-        Post "/system/testRadiusClient", requires_action(&access::WRITE) => radius_clients::{test_radius_client, TEST};
-    }
 }
 
 /// Adds the routes for administrator sessions, token management and user management.
@@ -121,9 +102,6 @@ fn add_token_utility_routes(table: RouteTable) -> RouteTable {
         Post "/admin/setValidity", ADMIN_CHECKED_IN_HANDLER => set_validity::{set_validity, SET_VALIDITY};
         Post "/admin/tokenrealm", ADMIN_CHECKED_IN_HANDLER => owner::{token_realm, TOKEN_REALM};
         Post "/admin/unpair", ADMIN_CHECKED_IN_HANDLER => unpair::{unpair, UNPAIR};
-        Post "/admin/block", ADMIN_CHECKED_IN_HANDLER => block::{block, BLOCK};
-        Post "/admin/unblock", ADMIN_CHECKED_IN_HANDLER => block::{unblock, UNBLOCK};
-        Post "/admin/endsessions", ADMIN_CHECKED_IN_HANDLER => endsessions::{end_sessions, END_SESSIONS};
         Any "/admin/getTokenOwner", ADMIN_CHECKED_IN_HANDLER => owner::{get_token_owner, GET_TOKEN_OWNER};
         Any "/admin/checkstatus", ADMIN_CHECKED_IN_HANDLER => admin::check_status::{check_status, CHECK_STATUS};
         Post "/admin/verify", ADMIN_CHECKED_IN_HANDLER => init::{verify, VERIFY};
@@ -142,8 +120,6 @@ fn add_system_routes(table: RouteTable) -> RouteTable {
         Post "/system/setResolver", requires_action(&access::WRITE) => resolver::{set_resolver, SET_RESOLVER};
         Any "/system/getResolvers", requires_action(&access::READ) => resolver::{get_resolvers, GET_RESOLVERS};
         Any "/system/getResolver", requires_action(&access::READ) => resolver::{get_resolver, GET_RESOLVER};
-        Post "/tools/replace_resolver", requires_action(&access::MIGRATE_RESOLVER)
-            => replace_resolver::{replace_resolver, REPLACE_RESOLVER};
         Post "/system/delResolver", requires_action(&access::WRITE) => resolver::{del_resolver, DEL_RESOLVER};
         Post "/system/setRealm", requires_action(&access::WRITE) => realm::{set_realm, SET_REALM};
         Any "/system/getRealms", requires_action(&access::READ) => realm::{get_realms, GET_REALMS};
@@ -213,8 +189,6 @@ fn add_monitoring_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/audit/search", requires_action(&access::VIEW) => search::{search, SEARCH};
         Get "/audit/trail", requires_action(&access::VIEW) => export::{export, EXPORT};
-        Get "/audit/key", requires_action(&access::VIEW) => key::{key, KEY};
-        Get "/audit/status", requires_action(&access::VIEW) => audit_status::{status, STATUS};
         Get "/api/v2/auditlog/", requires_action(&access::VIEW) => auditlog::{auditlog, AUDITLOG};
         Any "/monitoring/tokens", ADMIN_CHECKED_IN_HANDLER => monitoring::{tokens, TOKENS};
         Any "/monitoring/config", requires_action(&access::CONFIG) => monitoring::{config, CONFIG};

@@ -1,10 +1,8 @@
 //! `/system`: configuration, realms, resolvers, policies and providers.
 
-pub(crate) mod applications;
 pub(crate) mod config;
 pub(crate) mod policy;
 pub(crate) mod provider;
-pub(crate) mod radius_clients;
 pub(crate) mod realm;
 pub(crate) mod resolver;
 pub(crate) mod security_module;

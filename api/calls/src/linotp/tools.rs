@@ -2,5 +2,4 @@
 
 pub(crate) mod import_users;
 pub(crate) mod migrate_resolver;
-pub(crate) mod replace_resolver;
 pub(crate) mod set_password;

@@ -6,73 +6,36 @@ pub(crate) mod api_keys;
 pub(crate) mod roles;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Doc, Flag, Param, Secret, Text, optional, required, value, value_with_detail,
-};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
+use tessera_api_http::reply::Reply;
 use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
 };
 use tessera_core::decide::admins::roles::HolderParams;
+use tessera_core::decide::admins::roles::RoleParams;
 use tessera_proto as proto;
 
-const USERNAME_PARAM: Param = required("username", Text, "username");
-const PASSWORD: Param =
-    required("password", Secret, "new password, at least 8 characters and not a common one");
-
-pub(crate) const LIST: Doc =
-    Doc::new("Lists the local administrators.", &[value::<Vec<proto::Administrator>>()]);
-
-pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn list(call: Call, _: proto::ListAdmins) -> Result<Vec<proto::Administrator>, Failure> {
     let admins = call.run(ListAdmins).await?;
-    let admins: Vec<proto::Administrator> =
-        admins.iter().map(|login| proto::Administrator { username: login.to_string() }).collect();
-    Ok(reply::value(admins))
+    Ok(admins.iter().map(|login| proto::Administrator { username: login.to_string() }).collect())
 }
 
-pub(crate) const ADD: Doc =
-    Doc::new("Creates a local administrator.", &[value_with_detail::<bool, proto::TokenLink>()])
-        .with_params(&[&[
-            USERNAME_PARAM,
-            PASSWORD,
-            optional("role", roles::ROLE_NAMES, "the role; may be omitted if every scope has policies"),
-            roles::REALMS,
-            optional("password_only", Flag, "exempts a plugin's account from needing a token"),
-        ]])
-        .notes(
-            "`detail` has the link with which the administrator enrolls a token. `/admins/add` and \
-             `/admins/roles/add` are the same call.",
-        );
-
-pub(crate) async fn add(mut call: Call) -> Result<Reply, Failure> {
-    let (login, password) = (call.params.get_owned("username"), call.params.take_secret("password"));
-    let holder = HolderParams { username: login.clone(), ..HolderParams::default() };
-    let (role, password_only) =
-        (roles::role_params(&call.params), call.params.flag("password_only")? == Some(true));
-    call.run(AddAdminWithRole { account: AddAdmin { login, password }, role, password_only }).await?;
+pub(crate) async fn add(call: Call, request: proto::AddAdmin) -> Result<Reply, Failure> {
+    let proto::AddAdmin { username, password, role, realms, password_only } = request;
+    let holder = HolderParams { username: Some(username.clone()), ..HolderParams::default() };
+    // A script with an unset variable must get an error, instead of an account without a role.
+    let name = role.map(proto::RoleName::name).or(call.params.text("role")).map(str::to_owned);
+    let account = AddAdmin { login: Some(username), password: Some(password) };
+    call.run(AddAdminWithRole { account, role: RoleParams { name, realms }, password_only }).await?;
     roles::reply_with_link(&call, true, holder).await
 }
 
-pub(crate) const SET_PASSWORD: Doc =
-    Doc::new("Sets a local administrator's password and ends their sessions.", &[value::<bool>()])
-        .with_params(&[&[USERNAME_PARAM, PASSWORD]])
-        .notes("Change your own with `/tools/setPassword`.");
-
-pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
-    let password = call.params.take_secret("password");
-    call.run(SetAdminPassword { login: call.params.get_owned("username"), password }).await?;
-    Ok(reply::value(true))
+pub(crate) async fn set_password(call: Call, request: proto::SetAdminPassword) -> Result<bool, Failure> {
+    call.run(SetAdminPassword { login: Some(request.username), password: Some(request.password) }).await?;
+    Ok(true)
 }
 
-pub(crate) const REMOVE: Doc = Doc::new(
-    "Removes a local administrator, ends their sessions, and disables and unassigns their tokens. The \
-     last administrator cannot be removed.",
-    &[value::<bool>()],
-)
-.with_params(&[&[USERNAME_PARAM]]);
-
-pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
-    call.run(RemoveAdmin { login: call.params.get_owned("username") }).await?;
-    Ok(reply::value(true))
+pub(crate) async fn remove(call: Call, request: proto::RemoveAdmin) -> Result<bool, Failure> {
+    call.run(RemoveAdmin { login: Some(request.username) }).await?;
+    Ok(true)
 }

@@ -11,7 +11,3 @@ pub(crate) mod setup;
 pub(crate) mod snapshot;
 pub(crate) mod status;
 pub(crate) mod transfer_leader;
-
-use tessera_api_http::endpoint_doc::{Number, Param, required};
-
-const NODE: Param = required("node", Number, "node ID");

@@ -60,18 +60,13 @@ pub(crate) async fn get_state_digests(call: Call) -> Result<Reply, Failure> {
     }))
 }
 
-pub(crate) const COMPARE: Doc =
-    Doc::new("Compares state across all nodes.", &[value::<proto::StateComparison>()])
-        .with_params(&[&[optional("limit", Number, "seconds to wait for slow nodes")]])
-        .notes(
-            "Creates a checkpoint and waits up to `limit` seconds (1 to 15) for each node's digest. \
-         `complete` is true if all nodes have answered.",
-        );
-
 /// Creates a checkpoint and compares the state of all nodes at that point. Waits up to `limit` seconds.
-pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn compare(
+    call: Call,
+    request: proto::CompareStates,
+) -> Result<proto::StateComparison, Failure> {
     let store = call.shared.node.store();
-    let limit = number_param(&call, "limit")?.unwrap_or(DEFAULT_TIMEOUT_SECS);
+    let limit = request.limit.unwrap_or(DEFAULT_TIMEOUT_SECS);
     let limit = Duration::from_secs(limit.clamp(*TIMEOUT_RANGE.start(), *TIMEOUT_RANGE.end()));
     let states = store.compare_states(limit).await.map_err(RunError::from)?;
     let nodes: Vec<proto::ComparedState> = states
@@ -83,12 +78,12 @@ pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
             equal: state.equal,
         })
         .collect();
-    Ok(reply::value(proto::StateComparison {
+    Ok(proto::StateComparison {
         node: store.status().node_id,
         equal: nodes.iter().all(|node| node.equal || node.index.is_none()),
         complete: nodes.iter().all(|node| node.index.is_some()),
         nodes,
-    }))
+    })
 }
 
 #[derive(Serialize, JsonSchema)]

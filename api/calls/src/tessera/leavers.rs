@@ -1,9 +1,7 @@
 //! `/system/leavers`: the job that retires orphaned and unused tokens.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::leavers::schedule::{AuthorizePlan, RequestRun, ShowStatus};
 use tessera_core::decision::Refusal;
@@ -16,10 +14,7 @@ fn skipped(spec: &ResolverSpec, problem: DirectoryProblem) -> proto::SkippedReso
     proto::SkippedResolver { resolver: name_of(spec).to_owned(), problem: problem.name().to_owned() }
 }
 
-pub(crate) const STATUS: Doc =
-    Doc::new("Returns the state of the leavers job.", &[value::<proto::LeaversStatus>()]);
-
-pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn status(call: Call, _: proto::GetLeaversStatus) -> Result<proto::LeaversStatus, Failure> {
     let (enabled, job) = call.run(ShowStatus).await?;
     let last_run = job.last_run.as_ref().map(|run| proto::LeaversRun {
         finished: timestamp(run.at),
@@ -35,20 +30,10 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
             .collect(),
     });
     let recording_since = job.recording_since.map(timestamp);
-    Ok(reply::value(proto::LeaversStatus {
-        enabled,
-        pending: job.requested_at.is_some(),
-        recording_since,
-        last_run,
-    }))
+    Ok(proto::LeaversStatus { enabled, pending: job.requested_at.is_some(), recording_since, last_run })
 }
 
-pub(crate) const PLAN: Doc =
-    Doc::new("Lists what the leavers job would change now.", &[value::<proto::LeaversPlan>()])
-        .notes("Also requires permission to see the tokens of all realms. Tessera extension.")
-        .listing();
-
-pub(crate) async fn plan(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn plan(call: Call, _: proto::PlanLeavers) -> Result<proto::LeaversPlan, Failure> {
     call.run(AuthorizePlan).await?;
     let plan = call.shared.node.plan_leavers(None).await??;
     let changes = plan.changes.iter().map(|change| proto::LeaverChange {
@@ -60,7 +45,7 @@ pub(crate) async fn plan(call: Call) -> Result<Reply, Failure> {
         username: change.login.as_deref().map(str::to_owned),
         former_username: change.former_login.as_deref().map(str::to_owned),
     });
-    Ok(reply::value(proto::LeaversPlan {
+    Ok(proto::LeaversPlan {
         id: plan.id().to_string(),
         needs_approval: plan.needs_approval(),
         assigned_tokens: plan.assigned_tokens(),
@@ -70,17 +55,13 @@ pub(crate) async fn plan(call: Call) -> Result<Reply, Failure> {
             .iter()
             .map(|(spec, problem)| skipped(spec, *problem))
             .collect(),
-    }))
+    })
 }
 
-pub(crate) const RUN: Doc = Doc::new("Starts the leavers job.", &[value::<bool>()])
-    .notes("Requires the Owner role. The result appears in `/system/leavers/status`. Tessera extension.")
-    .with_params(&[&[optional("approve", Text, "ID of a plan that may exceed the limit of 1 %")]]);
-
-pub(crate) async fn run(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn run(call: Call, request: proto::RunLeavers) -> Result<bool, Failure> {
     let parse =
         |text| PlanId::parse(text).ok_or_else(|| Refusal::invalid("approve", "expected the ID of a plan"));
-    let approved = call.params.text("approve").filter(|text| !text.is_empty()).map(parse).transpose()?;
+    let approved = request.approve.as_deref().filter(|text| !text.is_empty()).map(parse).transpose()?;
     call.run(RequestRun { approved }).await?;
-    Ok(reply::value(true))
+    Ok(true)
 }

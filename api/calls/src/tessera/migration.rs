@@ -5,10 +5,9 @@ pub(crate) mod users;
 
 use serde::de::DeserializeOwned;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, File, Flag, Param, Text, optional, required, value};
 use tessera_api_http::error::Failure;
+use tessera_api_http::params::filled;
 use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::migration::admins::{MigrateAdmins, SourceAdmin};
 use tessera_core::decide::migration::audit_export::RecordAuditExport;
 use tessera_core::decide::migration::compare::{CompareTokens, Comparison};
@@ -28,36 +27,17 @@ const POLICY_LIMITS: BatchLimits = BatchLimits { items: 2000, mebibytes: 1 };
 /// the log.
 const TRANSACTION_BYTES: usize = MIB;
 
-const FILE: Param = required("file", File, "a JSON array, in the format given in the description");
-const DRY_RUN: Param = optional("dry_run", Flag, "only report what would change");
-
 struct BatchLimits {
     items: usize,
     mebibytes: usize,
 }
 
-pub(crate) const TOKENS: Doc = Doc::new(
-    "Creates or updates up to 500 tokens from another server.",
-    &[value::<Vec<proto::MigrationResult>>()],
-)
-.notes(
-    "Counters only move forward. Changes and deletions that were made in Tessera are kept.\n\n\
-             `file` is a JSON array of at most 16 MiB. It contains secrets, so send it only over HTTPS. A \
-             token has `serial`, `token_type`, `description`, `active`, `created_at`, `seed` (hex), \
-             `device_pin`, `pin`, `owner` (`resolver` and `user_id`), `realms`, `digits`, `count_window`, \
-             `sync_window`, `fail_count_max`, `info` (LinOTP's token info keys) and `usage` (`next_counter`, \
-             `fail_count`, `time_shift`, `count_auth`, `count_auth_success`, `last_match_at` and \
-             `last_success_at`). Times are Unix seconds.\n\n\
-             `pin` is `\"unset\"`, `{\"plain\": PIN}` or `{\"hashed\": HASH}`, and a `pw` token may have \
-             `\"password_hash\": HASH` instead of `seed`. `HASH` is `{\"salted_sha256\": {\"salt\": HEX, \
-             \"digest\": HEX}}` or `{\"crypt\": {\"hash\": \"$argon2id$…\", \"pepper\": \"\"}}`.",
-)
-.with_params(&[&[FILE, DRY_RUN]])
-.upload();
-
-pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn tokens(
+    call: Call,
+    request: proto::MigrateTokens,
+) -> Result<Vec<proto::MigrationResult>, Failure> {
     let tokens: Vec<SourceToken> = read_batch(&call.params, &TOKEN_LIMITS)?;
-    let dry_run = is_dry_run(&call.params)?;
+    let dry_run = request.dry_run;
     let serials = tokens.iter().map(|token| token.serial.clone()).collect();
     let mut outcomes = Vec::with_capacity(tokens.len());
     for tokens in split_by_size(tokens) {
@@ -66,18 +46,10 @@ pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
     Ok(results(serials, outcomes))
 }
 
-pub(crate) const COMPARE: Doc = Doc::new(
-    "Compares up to 500 tokens from another server with their migrated copies.",
-    &[value::<Vec<proto::TokenComparison>>()],
-)
-.with_params(&[&[FILE]])
-.upload()
-.notes(
-    "`file` is as for `/migration/tokens`. The reply names the fields that differ, never their \
-     values.",
-);
-
-pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn compare(
+    call: Call,
+    _: proto::CompareTokens,
+) -> Result<Vec<proto::TokenComparison>, Failure> {
     let tokens: Vec<SourceToken> = read_batch(&call.params, &TOKEN_LIMITS)?;
     let serials: Vec<String> = tokens.iter().map(|token| token.serial.clone()).collect();
     let comparisons = call.run(CompareTokens(tokens)).await?;
@@ -101,70 +73,32 @@ pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
             },
         }
     });
-    Ok(reply::value(rows.collect::<Vec<_>>()))
+    Ok(rows.collect())
 }
 
-pub(crate) const ADMINS: Doc = Doc::new(
-    "Creates local administrators with another server's password hashes.",
-    &[value::<Vec<proto::MigrationResult>>()],
-)
-.with_params(&[&[
-    FILE,
-    DRY_RUN,
-    optional("resolvers", Text, "the admin realm's resolvers, as for `/system/setRealm`"),
-]])
-.upload()
-.notes(
-    "`file` is a JSON array of up to 500 administrators and 1 MiB. Each is `{\"username\": NAME, \
-     \"password\": HASH}`, with `HASH` as for `/migration/tokens`.",
-);
-
-pub(crate) async fn admins(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn admins(
+    call: Call,
+    request: proto::MigrateAdmins,
+) -> Result<Vec<proto::MigrationResult>, Failure> {
     let admins: Vec<SourceAdmin> = read_batch(&call.params, &ADMIN_LIMITS)?;
     let logins = admins.iter().map(|admin| admin.username.clone()).collect();
-    let request = MigrateAdmins {
-        admins,
-        resolvers: call.params.get_owned("resolvers"),
-        dry_run: is_dry_run(&call.params)?,
-    };
+    let request = MigrateAdmins { admins, resolvers: filled(request.resolvers), dry_run: request.dry_run };
     Ok(results(logins, call.run(request).await?))
 }
 
-pub(crate) const POLICIES: Doc = Doc::new(
-    "Writes another server's policies in one transaction.",
-    &[value::<Vec<proto::MigrationResult>>()],
-)
-.notes(
-    "Nothing is written if any policy fails, or if the policies would lock the caller out. `file` is \
-             a JSON array of up to 2,000 policies and 1 MiB. Each has `name`, `scope`, `action`, `realm`, \
-             `active`, and optionally `user`, `client` and `time`.",
-)
-.with_params(&[&[FILE, DRY_RUN]])
-.upload();
-
-pub(crate) async fn policies(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn policies(
+    call: Call,
+    request: proto::MigratePolicies,
+) -> Result<Vec<proto::MigrationResult>, Failure> {
     let policies: Vec<SourcePolicy> = read_batch(&call.params, &POLICY_LIMITS)?;
     let names = policies.iter().map(|policy| policy.name.clone()).collect();
-    let request = MigratePolicies { policies, dry_run: is_dry_run(&call.params)? };
+    let request = MigratePolicies { policies, dry_run: request.dry_run };
     Ok(results(names, call.run(request).await?))
 }
 
-pub(crate) const AUDIT: Doc =
-    Doc::new("Records the checksum of another server's exported audit log.", &[value::<bool>()]).with_params(
-        &[&[required("name", Text, "file name"), required("sha256", Text, "SHA-256 of the file, in hex")]],
-    );
-
-pub(crate) async fn audit(call: Call) -> Result<Reply, Failure> {
-    call.run(RecordAuditExport {
-        name: call.params.get_owned("name"),
-        sha256: call.params.get_owned("sha256"),
-    })
-    .await?;
-    Ok(reply::value(true))
-}
-
-fn is_dry_run(params: &Params) -> Result<bool, Refusal> {
-    Ok(params.flag("dry_run")?.unwrap_or(false))
+pub(crate) async fn audit(call: Call, request: proto::RecordAuditExport) -> Result<bool, Failure> {
+    call.run(RecordAuditExport { name: Some(request.name), sha256: Some(request.sha256) }).await?;
+    Ok(true)
 }
 
 fn read_batch<T: DeserializeOwned>(params: &Params, limits: &BatchLimits) -> Result<Vec<T>, Refusal> {
@@ -202,7 +136,7 @@ fn split_by_size(tokens: Vec<SourceToken>) -> Vec<Vec<SourceToken>> {
     parts
 }
 
-fn results(names: Vec<String>, outcomes: Vec<Outcome>) -> Reply {
+fn results(names: Vec<String>, outcomes: Vec<Outcome>) -> Vec<proto::MigrationResult> {
     let rows = names.into_iter().zip(outcomes).map(|(name, outcome)| proto::MigrationResult {
         name,
         outcome: match outcome {
@@ -215,5 +149,5 @@ fn results(names: Vec<String>, outcomes: Vec<Outcome>) -> Reply {
         },
         error: if let Outcome::Failed(refusal) = outcome { Some(refusal.to_string()) } else { None },
     });
-    reply::value(rows.collect::<Vec<_>>())
+    rows.collect()
 }

@@ -1,112 +1,146 @@
-//! The routes of Tessera's own API.
+//! The routes of Tessera's own API. An operation's path is beside its struct, in `tessera-proto`.
 
 use tessera_api_http::endpoint::Access::Open;
-use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, requires_action, requires_action_local};
+use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, Access, requires_action, requires_action_local};
+use tessera_api_http::endpoint_doc::{Content, value, value_with_detail};
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 use tessera_core::policy::catalogue::{access, cluster};
+use tessera_proto::{self as proto, Operation as _, Route};
 
 use super::admins::{self, api_keys, roles};
-use super::blocked_sources;
-use super::cluster::{backup, join_token, remove, setup, snapshot, status, transfer_leader};
-use super::config;
-use super::group_list;
-use super::impact;
+use super::applications::{self, listing, signing_keys};
+use super::cluster::{backup, join_token, keys, remove, setup, snapshot, status, transfer_leader};
 use super::migration::{self, progress, users as migrated_users};
 use super::{
-    consistency, doctor, invitations, leavers, login_stats, lost_rights, self_enrollment, sinks, undo,
-    user_status,
+    audit, block, blocked_sources, config, consistency, doctor, group_list, impact, invitations, leavers,
+    login_stats, lost_rights, radius_clients, replace_resolver, self_enrollment, sinks, undo, user_status,
 };
 
+const READ: Access = requires_action(&access::READ);
+const WRITE: Access = requires_action(&access::WRITE);
+const BOOLEAN: &[Content] = &[value::<bool>()];
+
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
-    let table = add_rollout_routes(add_admin_routes(add_cluster_routes(add_migration_routes(table))));
+    let parts = [system, users, admins, migration, cluster, irregular];
+    parts.into_iter().fold(table, |table, add| add(table))
+}
+
+fn system(table: RouteTable) -> RouteTable {
+    table
+        .operation(READ, listing::list)
+        .operation(WRITE, applications::set)
+        .operation(WRITE, applications::remove)
+        .operation(WRITE, applications::add_key)
+        .operation(WRITE, applications::revoke_key)
+        .operation(WRITE, applications::test_application)
+        .operation(READ, signing_keys::list)
+        .operation(WRITE, signing_keys::rotate)
+        .operation(READ, radius_clients::list)
+        .operation(WRITE, radius_clients::set)
+        .operation_at(proto::RemoveRadiusClient::ROUTE, WRITE, BOOLEAN, radius_clients::remove)
+        .operation(WRITE, radius_clients::test_radius_client)
+        .operation(READ, doctor::doctor)
+        .operation(READ, config::history)
+        .operation(READ, config::diff)
+        .operation(WRITE, config::rollback)
+        .operation(READ, config::export)
+        .operation(WRITE, config::apply)
+        .operation(READ, self_enrollment::get)
+        .operation(WRITE, self_enrollment::set)
+        .operation(READ, sinks::list)
+        .operation(WRITE, sinks::set)
+        .operation(WRITE, sinks::remove)
+        .operation(WRITE, sinks::send_test)
+        .operation(READ, blocked_sources::list)
+        .operation(WRITE, blocked_sources::unblock)
+        .operation(requires_action(&access::VIEW), audit::key)
+        .operation(requires_action(&access::VIEW), audit::status)
+        .operation(requires_action(&access::MIGRATE_RESOLVER), replace_resolver::replace_resolver)
+}
+
+fn users(table: RouteTable) -> RouteTable {
+    const LIST_OR_CSV: &[Content] = &[value::<proto::UserStatusList>(), Content::Other("text/csv")];
+    table
+        .operation(ADMIN_CHECKED_IN_HANDLER, block::block)
+        .operation(ADMIN_CHECKED_IN_HANDLER, block::unblock)
+        .operation(ADMIN_CHECKED_IN_HANDLER, block::end_sessions)
+        .operation(ADMIN_CHECKED_IN_HANDLER, undo::list)
+        .operation(ADMIN_CHECKED_IN_HANDLER, undo::restore)
+        .operation(ADMIN_CHECKED_IN_HANDLER, undo::purge)
+        .operation(ADMIN_CHECKED_IN_HANDLER, group_list::list)
+        .operation_at(proto::ListUserStatus::ROUTE, ADMIN_CHECKED_IN_HANDLER, LIST_OR_CSV, user_status::list)
+        .operation(ADMIN_CHECKED_IN_HANDLER, invitations::list)
+        .operation(ADMIN_CHECKED_IN_HANDLER, invitations::show)
+        .operation(ADMIN_CHECKED_IN_HANDLER, invitations::start)
+        .operation(ADMIN_CHECKED_IN_HANDLER, invitations::remind)
+        .operation(ADMIN_CHECKED_IN_HANDLER, invitations::cancel)
+        .operation(READ, leavers::status)
+        .operation(READ, leavers::plan)
+        .operation(WRITE, leavers::run)
+}
+
+fn admins(table: RouteTable) -> RouteTable {
+    const ADDED: &[Content] = &[value_with_detail::<bool, proto::TokenLink>()];
+    const ASSIGNED: &[Content] = &[value_with_detail::<proto::RoleAssignment, proto::TokenLink>()];
+    table
+        .operation(READ, admins::list)
+        .operation_at(proto::AddAdmin::ROUTE, WRITE, ADDED, admins::add)
+        .operation(WRITE, admins::set_password)
+        .operation(WRITE, admins::remove)
+        .operation(READ, roles::list)
+        .operation_at(
+            Route { path: "/admins/roles/add", ..proto::AddAdmin::ROUTE },
+            WRITE,
+            ADDED,
+            admins::add,
+        )
+        .operation_at(proto::SetRole::ROUTE, WRITE, ASSIGNED, roles::set)
+        .operation(WRITE, roles::remove)
+        .operation(READ, api_keys::list)
+        .operation(WRITE, api_keys::create)
+        .operation_at(proto::RevokeApiKey::ROUTE, WRITE, BOOLEAN, api_keys::revoke)
+}
+
+fn migration(table: RouteTable) -> RouteTable {
+    table
+        .operation(WRITE, migration::tokens)
+        .operation(WRITE, migration::compare)
+        .operation(WRITE, migration::admins)
+        .operation(WRITE, migration::policies)
+        .operation(WRITE, migration::audit)
+        .operation(WRITE, progress::status)
+        .operation(WRITE, progress::changes)
+}
+
+fn cluster(table: RouteTable) -> RouteTable {
+    table
+        .operation(requires_action(&cluster::MEMBERS), join_token::token)
+        .operation(requires_action(&cluster::MEMBERS), remove::remove)
+        .operation(requires_action(&cluster::MEMBERS), remove::leave)
+        .operation(requires_action(&cluster::MEMBERS), transfer_leader::transfer)
+        .operation(requires_action(&cluster::MAINTENANCE), snapshot::snapshot)
+        .operation(requires_action(&cluster::MAINTENANCE), consistency::compare)
+        .operation(requires_action(&cluster::BACKUP), backup::mark_verified)
+        .operation(requires_action(&cluster::READ), keys::status)
+        .operation(requires_action(&cluster::KEYS), keys::rotate)
+}
+
+/// These take LinOTP's parameters, stream their reply, address one node, or have no call in the client.
+fn irregular(table: RouteTable) -> RouteTable {
     routes! { table;
-        Any "/system/doctor", requires_action(&access::READ) => doctor::{doctor, DOCTOR};
-        Get "/system/config/history", requires_action(&access::READ) => config::{history, HISTORY};
-        Get "/system/config/diff", requires_action(&access::READ) => config::{diff, DIFF};
-        Post "/system/config/rollback", requires_action(&access::WRITE) => config::{rollback, ROLLBACK};
-        Get "/system/config/export", requires_action(&access::READ) => config::{export, EXPORT};
-        Post "/system/config/apply", requires_action(&access::WRITE) => config::{apply, APPLY};
-        Get "/system/getSelfEnrollment", requires_action(&access::READ) => self_enrollment::{get, GET};
-        Post "/system/setSelfEnrollment", requires_action(&access::WRITE) => self_enrollment::{set, SET};
-        Get "/system/getSinks", requires_action(&access::READ) => sinks::{list, LIST};
-        Post "/system/setSink", requires_action(&access::WRITE) => sinks::{set, SET};
-        Post "/system/delSink", requires_action(&access::WRITE) => sinks::{remove, REMOVE};
-        Post "/system/testSink", requires_action(&access::WRITE) => sinks::{send_test, TEST};
-        Get "/system/getBlockedSources", requires_action(&access::READ) => blocked_sources::{list, LIST};
-        Post "/system/unblockSource", requires_action(&access::WRITE) => blocked_sources::{unblock, UNBLOCK};
-        Get "/admin/undo/list", ADMIN_CHECKED_IN_HANDLER => undo::{list, LIST};
-        Post "/admin/undo/restore", ADMIN_CHECKED_IN_HANDLER => undo::{restore, RESTORE};
-        Post "/admin/purge", ADMIN_CHECKED_IN_HANDLER => undo::{purge, PURGE};
         Get "/admin/loginstats", ADMIN_CHECKED_IN_HANDLER => login_stats::{show, SHOW};
-    }
-}
-
-fn add_rollout_routes(table: RouteTable) -> RouteTable {
-    routes! { table;
-        Get "/admin/grouplist", ADMIN_CHECKED_IN_HANDLER => group_list::{list, LIST};
-        Get "/admin/userstatus", ADMIN_CHECKED_IN_HANDLER => user_status::{list, LIST};
-        Get "/admin/invitations/list", ADMIN_CHECKED_IN_HANDLER => invitations::{list, LIST};
-        Get "/admin/invitations/show", ADMIN_CHECKED_IN_HANDLER => invitations::{show, SHOW};
-        Post "/admin/invitations/start", ADMIN_CHECKED_IN_HANDLER => invitations::{start, START};
-        Post "/admin/invitations/remind", ADMIN_CHECKED_IN_HANDLER => invitations::{remind, REMIND};
-        Post "/admin/invitations/cancel", ADMIN_CHECKED_IN_HANDLER => invitations::{cancel, CANCEL};
-        Get "/system/leavers/status", requires_action(&access::READ) => leavers::{status, STATUS};
-        Get "/system/leavers/plan", requires_action(&access::READ) => leavers::{plan, PLAN};
-        Post "/system/leavers/run", requires_action(&access::WRITE) => leavers::{run, RUN};
-    }
-}
-
-fn add_admin_routes(table: RouteTable) -> RouteTable {
-    routes! { table;
-        Get "/admins/list", requires_action(&access::READ) => admins::{list, LIST};
-        Post "/admins/add", requires_action(&access::WRITE) => admins::{add, ADD};
-        Post "/admins/password", requires_action(&access::WRITE) => admins::{set_password, SET_PASSWORD};
-        Post "/admins/remove", requires_action(&access::WRITE) => admins::{remove, REMOVE};
-        Get "/admins/roles", requires_action(&access::READ) => roles::{list, LIST};
-        Post "/admins/roles/add", requires_action(&access::WRITE) => admins::{add, ADD};
-        Post "/admins/roles/set", requires_action(&access::WRITE) => roles::{set, SET};
-        Post "/admins/roles/remove", requires_action(&access::WRITE) => roles::{remove, REMOVE};
-        Post "/system/previewImpact", requires_action(&access::WRITE) => impact::{preview, PREVIEW};
-        Post "/system/previewLostRights", requires_action(&access::WRITE) => lost_rights::{preview, PREVIEW};
-        Get "/admins/keys", requires_action(&access::READ) => api_keys::{list, LIST};
-        Post "/admins/keys/create", requires_action(&access::WRITE) => api_keys::{create, CREATE};
-        Post "/admins/keys/revoke", requires_action(&access::WRITE) => api_keys::{revoke, REVOKE};
+        Post "/system/previewImpact", WRITE => impact::{preview, PREVIEW};
+        Post "/system/previewLostRights", WRITE => lost_rights::{preview, PREVIEW};
+        Post "/migration/users", WRITE => migrated_users::{users, USERS};
         // This route is deliberately outside `/cluster`, so that no API key scope grants access to it.
-        Post "/admins/setup-token", requires_action(&access::WRITE) => setup::{token, TOKEN};
-    }
-}
-
-fn add_migration_routes(table: RouteTable) -> RouteTable {
-    routes! { table;
-        Post "/migration/tokens", requires_action(&access::WRITE) => migration::{tokens, TOKENS};
-        Post "/migration/compare", requires_action(&access::WRITE) => migration::{compare, COMPARE};
-        Post "/migration/users", requires_action(&access::WRITE) => migrated_users::{users, USERS};
-        Post "/migration/admins", requires_action(&access::WRITE) => migration::{admins, ADMINS};
-        Post "/migration/policies", requires_action(&access::WRITE) => migration::{policies, POLICIES};
-        Post "/migration/audit", requires_action(&access::WRITE) => migration::{audit, AUDIT};
-        Get "/migration/status", requires_action(&access::WRITE) => progress::{status, STATUS};
-        Get "/migration/changes", requires_action(&access::WRITE) => progress::{changes, CHANGES};
-    }
-}
-
-fn add_cluster_routes(table: RouteTable) -> RouteTable {
-    routes! { table;
-        Get "/cluster/status", requires_action_local(&cluster::READ) => status::{status, STATUS};
-        Post "/cluster/token", requires_action(&cluster::MEMBERS) => join_token::{token, ISSUE_JOIN_TOKEN};
+        Post "/admins/setup-token", WRITE => setup::{token, TOKEN};
         Get "/cluster/setup", Open => setup::{info, INFO};
         Post "/cluster/setup/redeem", Open => setup::{redeem, REDEEM};
-        Post "/cluster/remove", requires_action(&cluster::MEMBERS) => remove::{remove, REMOVE};
-        Post "/cluster/leave", requires_action(&cluster::MEMBERS) => remove::{leave, LEAVE};
-        Post "/cluster/transfer", requires_action(&cluster::MEMBERS) => transfer_leader::{transfer, TRANSFER};
-        Post "/cluster/snapshot", requires_action(&cluster::MAINTENANCE) => snapshot::{snapshot, SNAPSHOT};
+        Get "/cluster/status", requires_action_local(&cluster::READ) => status::{status, STATUS};
         Get "/cluster/states", requires_action_local(&cluster::READ) => consistency::{get_state_digests, STATES};
-        Post "/cluster/compare", requires_action(&cluster::MAINTENANCE) => consistency::{compare, COMPARE};
         Get "/cluster/history", requires_action_local(&cluster::READ) => consistency::{check_audit_log, CHECK_AUDIT_LOG};
         Post "/cluster/history/sign", requires_action(&cluster::READ) => consistency::{sign_audit_log, SIGN};
         Post "/cluster/backup", requires_action(&cluster::BACKUP) => backup::{backup, BACKUP};
-        Post "/cluster/backup/verified", requires_action(&cluster::BACKUP) => backup::{mark_verified, MARK_VERIFIED_DOC};
-        Get "/cluster/keys", requires_action(&cluster::READ) => super::cluster::keys::{status, STATUS};
-        Post "/cluster/keys/rotate", requires_action(&cluster::KEYS) => super::cluster::keys::{rotate, ROTATE};
     }
 }

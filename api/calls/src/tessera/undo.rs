@@ -1,10 +1,9 @@
 //! `/admin/undo` and `/admin/purge`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Flag, Number, ONE_SERIAL, Text, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::undo::{FILTER, LIST_ACTION, RESTORE_ACTION, read_filter};
+use tessera_api_http::params::filled;
+use tessera_api_ops::undo::{LIST_ACTION, RESTORE_ACTION, filter};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::undo::list::ListOperations;
 use tessera_core::decide::undo::outcome::SkipReason;
@@ -13,17 +12,13 @@ use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::user::Serial;
 use tessera_proto as proto;
 
-pub(crate) const LIST: Doc = Doc::new(
-    "Lists the token changes that are kept for undo, newest first.",
-    &[value::<proto::UndoOperations>()],
-)
-.with_params(&[FILTER, &[optional("limit", Number, "number of operations (default: 50, at most 1,000)")]])
-.listing();
-
-pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
-    let limit = call.params.number("limit")?.unwrap_or(50);
+pub(crate) async fn list(
+    call: Call,
+    request: proto::ListUndoOperations,
+) -> Result<proto::UndoOperations, Failure> {
+    let limit = request.limit.unwrap_or(50);
     let list =
-        call.run_as_action(LIST_ACTION, ListOperations { filter: read_filter(&call.params)?, limit }).await?;
+        call.run_as_action(LIST_ACTION, ListOperations { filter: filter(request.filter), limit }).await?;
     let operations = list.operations.iter().map(|summary| proto::UndoOperation {
         id: summary.operation.id.to_string(),
         administrator: summary.operation.actor.to_string(),
@@ -33,35 +28,19 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         time: timestamp(summary.at),
         expires: timestamp(summary.expires_at),
     });
-    Ok(reply::value(proto::UndoOperations {
+    Ok(proto::UndoOperations {
         operations: operations.collect(),
         changes: list.changes,
         retention_days: list.retention_days,
         full: list.is_full,
-    }))
+    })
 }
 
-pub(crate) const RESTORE: Doc = Doc::new(
-    "Undoes the changes to up to 100 tokens.",
-    &[value::<proto::UndoBatch>()],
-)
-.notes(
-    "Requires `operation`, `serial`, or `administrator` and `since`. Repeat the call until `next` is null.",
-)
-.with_params(&[
-    FILTER,
-    &[
-        optional("after", Text, "`next` from the previous reply"),
-        optional("dry_run", Flag, "report the result without changing anything"),
-    ],
-])
-.listing();
-
-pub(crate) async fn restore(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn restore(call: Call, request: proto::RestoreTokens) -> Result<proto::UndoBatch, Failure> {
     let request = RestoreTokens {
-        filter: read_filter(&call.params)?,
-        after: call.params.non_empty("after").map(Serial::from),
-        dry_run: call.params.flag("dry_run")?.unwrap_or(false),
+        filter: filter(request.filter),
+        after: filled(request.after).as_deref().map(Serial::from),
+        dry_run: request.dry_run,
     };
     let batch = call.run_as_action(RESTORE_ACTION, request).await?;
     let mut value = proto::UndoBatch {
@@ -85,14 +64,10 @@ pub(crate) async fn restore(call: Call) -> Result<Reply, Failure> {
             });
         }
     }
-    Ok(reply::value(value))
+    Ok(value)
 }
 
-pub(crate) const PURGE: Doc =
-    Doc::new("Removes a token and its kept copies, so that it cannot be restored.", &[value::<bool>()])
-        .with_params(&[ONE_SERIAL]);
-
-pub(crate) async fn purge(call: Call) -> Result<Reply, Failure> {
-    call.run(Purge { serial: call.params.get_owned("serial") }).await?;
-    Ok(reply::value(true))
+pub(crate) async fn purge(call: Call, request: proto::PurgeToken) -> Result<bool, Failure> {
+    call.run(Purge { serial: filled(Some(request.serial)) }).await?;
+    Ok(true)
 }

@@ -23,7 +23,7 @@ impl PortalContext {
         let applications = call.run_in_session("context", ShowInstructions).await?;
         let describe = |(name, outcome): &(ApplicationName, Outcome)| {
             let application = configuration.application(name)?;
-            let text = describe(self.language, outcome, &application.record.wording.instructions);
+            let text = describe(self.language, outcome, &application.record.instructions);
             Some(html! { li.way { (Icon::Lock) div { b { (application.title()) } p { (text) } } } })
         };
         Ok(html! {

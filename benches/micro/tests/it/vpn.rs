@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use tessera_core::decide::login::radius::RadiusLogin;
-use tessera_core::decide::system::applications::{GroupChoice, ReplyChoice, SetApplication};
+use tessera_core::decide::system::applications::{
+    ApplicationGroup, GroupChoice, ReplyChoice, SetApplication,
+};
 use tessera_core::decision::facts::{Answer, Question};
-use tessera_core::record::{ApplicationKind, GroupV1, Key, PolicyV1, Record, ResolverKind, TokenType};
+use tessera_core::record::{ApplicationKind, Key, PolicyV1, Record, ResolverKind};
 use tessera_core::state::txn::Txn;
 use tessera_core::user::UserEntry;
 use tessera_core::user::group::{Group, VisibleGroups};
@@ -38,11 +40,17 @@ pub(crate) fn with_application() -> Fixture {
     let spec = "useridresolver.LDAPIdResolver.IdResolver.directory";
     let mut fixture = Fixture::with_directory(Directory { kind: ResolverKind::Ldap, spec, answer });
     let choice = |name: &str| {
-        GroupChoice::Exact(GroupV1 { resolver: "directory".into(), id: group(name).id, name: name.into() })
+        GroupChoice::Exact(ApplicationGroup {
+            resolver: "directory".into(),
+            id: group(name).id.into(),
+            name: name.into(),
+        })
     };
-    let for_all =
-        ReplyChoice { group: None, attributes: "Session-Timeout=28800; Class={groups:vpn-*}".to_owned() };
-    let for_sites = SITES.map(|site| ReplyChoice {
+    let for_all = ReplyChoice::Table {
+        group: None,
+        attributes: "Session-Timeout=28800; Class={groups:vpn-*}".to_owned(),
+    };
+    let for_sites = SITES.map(|site| ReplyChoice::Table {
         group: Some(choice(site)),
         attributes: format!("Filter-Id={}", &site[4..]),
     });
@@ -50,10 +58,10 @@ pub(crate) fn with_application() -> Fixture {
         name: "vpn".to_owned(),
         kind: Some(ApplicationKind::Radius),
         realm: Some("bench".to_owned()),
-        addresses: Some("127.0.0.1".to_owned()),
+        address: Some(vec!["127.0.0.1".to_owned()]),
         secret: Some("a shared secret for the benchmark".into()),
         groups: Some(vec![choice("vpn-users")]),
-        methods: Some(vec![TokenType::Totp, TokenType::Push]),
+        methods: Some(vec!["totp".into(), "push".into()]),
         replies: Some([for_all].into_iter().chain(for_sites).collect()),
         ..SetApplication::default()
     });

@@ -107,7 +107,9 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
         RelyingParty::remove(&admin).await?;
     }
     if register_at.is_some() {
-        admin.remove_radius_client(radius_client::CLIENT_NAME).await?;
+        admin
+            .run(&tessera_client::RemoveRadiusClient { name: radius_client::CLIENT_NAME.to_owned() })
+            .await?;
     }
     if args.cleanup {
         setup::clean_up(args, &admin).await?;

@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
-use tessera_client::{Client, RadiusClientChange, Secret};
+use tessera_client::{Client, Secret, SetRadiusClient};
 use tessera_core::algo::radius::dictionary::USER_NAME;
 use tessera_core::algo::radius::{
     ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, PACKET_MAX, Packet, PacketBuilder, Signature,
@@ -20,10 +20,14 @@ pub(crate) const CLIENT_NAME: &str = "tessera-bench";
 /// Registers this machine as a RADIUS client, and returns the shared secret.
 pub(crate) async fn register(admin: &Client, node: SocketAddr) -> anyhow::Result<Secret> {
     let secret = Secret::new(format!("{:032x}", u128::from_le_bytes(random()?)));
-    let addresses = Some(connect(node).await?.local_addr()?.ip().to_string());
-    let change =
-        RadiusClientChange { addresses, secret: Some(secret.clone()), ..RadiusClientChange::default() };
-    admin.set_radius_client(CLIENT_NAME, &change).await?;
+    let address = Some(vec![connect(node).await?.local_addr()?.ip().to_string()]);
+    let change = SetRadiusClient {
+        name: CLIENT_NAME.to_owned(),
+        address,
+        secret: Some(secret.clone()),
+        ..SetRadiusClient::default()
+    };
+    admin.run(&change).await?;
     Ok(secret)
 }
 

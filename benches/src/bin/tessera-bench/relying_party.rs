@@ -8,7 +8,9 @@ use http::{Request, StatusCode};
 use ring::digest::{SHA256, digest};
 use ring::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
 use serde_json::Value;
-use tessera_client::{ApplicationChange, Client, Secret};
+use tessera_client::{
+    ApplicationKind, Client, OidcChange, RemoveApplication, Secret, SetApplication, SigningAlgorithm,
+};
 use tessera_core::text::base64url;
 
 use crate::browser::{Balancer, Browser};
@@ -27,16 +29,19 @@ pub(crate) struct RelyingParty {
 
 impl RelyingParty {
     pub(crate) async fn register(admin: &Client) -> anyhow::Result<Self> {
-        let mut change = ApplicationChange::default();
-        change.kind = Some("oidc".to_owned());
-        change.realm = Some(REALM.to_owned());
-        change.algorithm = Some("ES256".to_owned());
-        change.redirect_uris = Some(vec![REDIRECT_URI.to_owned()]);
-        let mut saved = admin.set_application(CLIENT_ID, &change).await?;
+        let (algorithm, redirect_uris) = (Some(SigningAlgorithm::Es256), Some(vec![REDIRECT_URI.to_owned()]));
+        let change = SetApplication {
+            name: CLIENT_ID.to_owned(),
+            kind: Some(ApplicationKind::Oidc),
+            realm: Some(REALM.to_owned()),
+            oidc: OidcChange { algorithm, redirect_uris, ..OidcChange::default() },
+            ..SetApplication::default()
+        };
+        let mut saved = admin.run(&change).await?;
         if !saved.created {
             // An interrupted run left it behind, and its secret is lost.
             Self::remove(admin).await?;
-            saved = admin.set_application(CLIENT_ID, &change).await?;
+            saved = admin.run(&change).await?;
         }
         let discovery: Value = admin.fetch_text("/.well-known/openid-configuration", &[]).await?.parse()?;
         let key_set: Value = admin.fetch_text("/oidc/jwks", &[]).await?.parse()?;
@@ -52,7 +57,7 @@ impl RelyingParty {
     }
 
     pub(crate) async fn remove(admin: &Client) -> anyhow::Result<()> {
-        admin.remove_application(CLIENT_ID, false).await?;
+        admin.run(&RemoveApplication { name: CLIENT_ID.to_owned(), dry_run: false }).await?;
         Ok(())
     }
 

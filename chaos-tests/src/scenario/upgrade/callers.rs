@@ -4,7 +4,7 @@
 use std::fs;
 
 use anyhow::{Context as _, Result, ensure};
-use tessera_client::{Client, Method, RadiusClientChange, Secret};
+use tessera_client::{Client, Method, Secret, SetRadiusClient};
 use tokio::process::Command;
 
 use crate::cluster::Cluster;
@@ -26,9 +26,10 @@ pub(super) async fn add(cluster: &Cluster) -> Result<()> {
     ] {
         operator::run_ok(cluster, &[1], arguments).await?;
     }
-    let (addresses, secret) = (Some("127.0.0.0/8".to_owned()), Some(Secret::new(SECRET)));
-    let gateway = RadiusClientChange { addresses, secret, ..RadiusClientChange::default() };
-    cluster.node_client(1).await?.client().set_radius_client("gateway", &gateway).await?;
+    let (address, secret) = (Some(vec!["127.0.0.0/8".to_owned()]), Some(Secret::new(SECRET)));
+    let gateway =
+        SetRadiusClient { name: "gateway".to_owned(), address, secret, ..SetRadiusClient::default() };
+    cluster.node_client(1).await?.client().run(&gateway).await?;
     fs::write(
         cluster.directory().join("radius-request"),
         "User-Name=rita@office,User-Password=1234,Message-Authenticator=0x00\n",

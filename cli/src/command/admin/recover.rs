@@ -8,7 +8,7 @@ use tessera_core::decide::admins::recovery::{RecoverAdmin, RecoveredAdmin};
 use tessera_node::NodeConfig;
 use tessera_node::recovery::admin_recovery;
 
-use super::{PasswordArgs, format_date};
+use super::{NewPassword, format_date};
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
@@ -22,8 +22,10 @@ use crate::output::{self, Format};
     correct what locked you out. The recovery is audited and raises the event `admin.recover`."
 )]
 pub(crate) struct Recover {
+    /// Login name
+    login: String,
     #[command(flatten)]
-    account: PasswordArgs,
+    password: NewPassword,
     /// Configuration file of the node on this machine
     #[arg(long, value_name = "FILE", default_value = "/etc/tessera/node.toml")]
     config: PathBuf,
@@ -32,9 +34,8 @@ pub(crate) struct Recover {
 impl Recover {
     pub(crate) fn run(&self, format: Format) -> anyhow::Result<()> {
         let config = NodeConfig::load(&self.config, std::env::vars())?;
-        let login = self.account.login.trim();
-        let request =
-            RecoverAdmin { login: login.to_owned(), password: self.account.secret()?.expose().into() };
+        let login = self.login.trim();
+        let request = RecoverAdmin { login: login.to_owned(), password: self.password.secret(login)? };
         let RecoveredAdmin { is_new, disabled_tokens, grace_ends_at } =
             admin_recovery::send(&config, &request)?;
         let grace_ends = grace_ends_at.seconds();

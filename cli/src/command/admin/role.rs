@@ -1,8 +1,9 @@
 //! `tessera admin role`: the roles of administrators, directory groups and API keys.
 
-use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+use clap::Subcommand;
 use serde_json::Value;
-use tessera_client::{Client, ClientError, Role, RoleAssignment, RoleHolder, TokenLink};
+use tessera_client::{Client, ClientError, RoleAssignment, RoleHolder, TokenLink};
+use tessera_client::{ListRoles, RemoveRole, SetRole};
 
 use crate::command::side_request;
 use crate::command::timestamp::format_seconds;
@@ -20,92 +21,27 @@ pub(crate) enum RoleCommand {
     #[command(after_help = "Examples:\n  tessera admin role set eve --role auditor\n  \
         tessera admin role set --role helpdesk --realm office --resolver corp \\\n    \
         --group helpdesk")]
-    Set(SetArgs),
+    Set(SetRole),
     /// Remove a role.
-    Remove(HolderArgs),
-}
-
-#[derive(Clone, Copy, Debug, ValueEnum)]
-pub(super) enum RoleName {
-    /// Everything, including the configuration
-    Owner,
-    /// All token operations and reports
-    Administrator,
-    /// Unlock, replace and enroll tokens
-    Helpdesk,
-    /// Read-only access
-    Auditor,
-}
-
-impl From<RoleName> for Role {
-    fn from(name: RoleName) -> Self {
-        match name {
-            RoleName::Owner => Self::Owner,
-            RoleName::Administrator => Self::Administrator,
-            RoleName::Helpdesk => Self::HelpDesk,
-            RoleName::Auditor => Self::Auditor,
-        }
-    }
-}
-
-#[derive(Args, Debug)]
-#[command(group(ArgGroup::new("holder").required(true).args(["login", "group", "key_name"])))]
-pub(crate) struct HolderArgs {
-    /// Local administrator; with --resolver, a directory user, or '*' for all
-    login: Option<String>,
-    /// Name, DN or ID of a directory group
-    ///
-    /// The group is stored by its ID, and has the same members as for applications and policies.
-    #[arg(long, value_name = "GROUP", requires = "resolver")]
-    group: Option<String>,
-    /// Resolver of the user or group
-    #[arg(long, value_name = "NAME")]
-    resolver: Option<String>,
-    /// Name of an API key
-    #[arg(long, value_name = "NAME", conflicts_with = "resolver")]
-    key_name: Option<String>,
-}
-
-impl From<HolderArgs> for RoleHolder {
-    fn from(HolderArgs { login, group, resolver, key_name }: HolderArgs) -> Self {
-        Self { username: login, group, resolver, api_key: key_name }
-    }
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct SetArgs {
-    #[command(flatten)]
-    holder: HolderArgs,
-    /// Role to assign
-    #[arg(long)]
-    role: RoleName,
-    /// Limit the role to this realm; may be repeated [default: all realms]
-    #[arg(long)]
-    realm: Vec<String>,
+    Remove(RemoveRole),
 }
 
 impl RoleCommand {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::List => list(client, format).await,
-            Self::Set(SetArgs { holder, role, realm }) => {
-                let realms: Vec<&str> = realm.iter().map(String::as_str).collect();
-                let holder = holder.into();
-                let change = client.set_role(&holder, role.into(), &realms);
+            Self::Set(request) => {
+                let change = client.run_with_link(&request);
                 let (assigned, link) =
                     what_changed::between_reads(async || snapshot(client).await, &[], change).await?;
                 warn_about_other_policies(&assigned);
                 let text = format!("role {} assigned to {}", assigned.role, describe(&assigned.holder));
                 print_with_link(format, text, serde_json::to_value(&assigned)?, link.as_ref())
             }
-            Self::Remove(holder) => {
-                let holder = holder.into();
-                anyhow::ensure!(
-                    client.remove_role(&holder).await?,
-                    "no role is assigned to {}",
-                    describe(&holder)
-                );
-                output::result(format, &format!("role removed from {}", describe(&holder)), &holder)
+            Self::Remove(request) => {
+                let holder = &request.holder;
+                anyhow::ensure!(client.run(&request).await?, "no role is assigned to {}", describe(holder));
+                output::result(format, &format!("role removed from {}", describe(holder)), holder)
             }
         }
     }
@@ -138,11 +74,11 @@ async fn snapshot(client: &Client) -> Result<Snapshot, ClientError> {
         let fields = [("role".to_owned(), role), ("realms".to_owned(), realms)];
         (format!("role of {}", describe(&assigned.holder)), fields.into())
     };
-    Ok(client.list_roles().await?.iter().map(entry).collect())
+    Ok(client.run(&ListRoles).await?.iter().map(entry).collect())
 }
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
-    let roles = client.list_roles().await?;
+    let roles = client.run(&ListRoles).await?;
     let rows = roles.iter().map(|assigned| {
         let (role, realms) = role_and_realms(assigned);
         let status = match (&assigned.renamed_to, assigned.holder_status.as_str()) {
@@ -178,7 +114,8 @@ fn warn_about_other_policies(assigned: &RoleAssignment) {
 /// Warns if a new administrator has no role, or gets permissions from policies other than the role.
 pub(super) async fn review_new_admin(client: &Client, login: &str) {
     // The account exists by now, so a failed listing must not fail the command.
-    let Some(roles) = side_request::or_warn("check the new account's role", client.list_roles().await) else {
+    let Some(roles) = side_request::or_warn("check the new account's role", client.run(&ListRoles).await)
+    else {
         return;
     };
     let holder = RoleHolder { username: Some(login.to_owned()), ..RoleHolder::default() };

@@ -2,12 +2,14 @@
 
 use clap::Args;
 use serde_json::json;
-use tessera_client::{ApplicationChange, Client, Impact, SavedApplication, Secret};
+use tessera_client::{
+    Client, GroupChoice, Impact, RemoveApplication, SavedApplication, Secret, SetApplication,
+};
 use tessera_core::record::ApplicationKind;
 
-use super::options::Options;
 use super::show::{oidc_fields, summary};
 use crate::command::prompt::Confirmation;
+use crate::command::radius::read_shared_secret;
 use crate::command::what_changed;
 use crate::impact;
 use crate::output::{self, Format};
@@ -15,37 +17,43 @@ use crate::output::{self, Format};
 #[derive(Args, Debug)]
 pub(crate) struct Add {
     /// How the application connects; `linotp` follows the policies, as LinOTP and privacyIDEA do, and needs no key
-    #[arg(long = "type", value_name = "TYPE", value_parser = ApplicationKind::ALL.map(ApplicationKind::name))]
-    kind: String,
+    #[arg(long = "type", value_name = "TYPE")]
+    kind: ApplicationKind,
     #[command(flatten)]
     settings: Set,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Set {
-    /// Application name, as shown in the audit log
-    name: String,
     #[command(flatten)]
-    options: Options,
+    change: SetApplication,
+    /// Admit only members of this directory group; may be repeated
+    #[arg(long, value_name = "NAME", value_parser = parse_group)]
+    group: Vec<GroupChoice>,
+    /// Admit everyone in the realm
+    #[arg(long, conflicts_with = "group")]
+    everyone: bool,
+    /// File containing the RADIUS secret or the first key; `-` reads it from standard input
+    #[arg(long, value_name = "FILE")]
+    secret_file: Option<String>,
     #[command(flatten)]
-    flags: Flags,
+    confirmation: Confirmation,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Remove {
-    /// Application name
-    name: String,
     #[command(flatten)]
-    flags: Flags,
-}
-
-#[derive(Args, Debug)]
-struct Flags {
-    /// Show the impact on the last week's logins, and save nothing
-    #[arg(long)]
-    dry_run: bool,
+    request: RemoveApplication,
     #[command(flatten)]
     confirmation: Confirmation,
+}
+
+/// Rejects an empty name, so that an unset shell variable cannot open the application to everyone.
+fn parse_group(name: &str) -> Result<GroupChoice, &'static str> {
+    if name.trim().is_empty() {
+        return Err("expected a group name; use --everyone to admit the whole realm");
+    }
+    Ok(name.into())
 }
 
 impl Add {
@@ -55,67 +63,60 @@ impl Add {
 }
 
 impl Set {
-    /// Creates the application if `new_kind` is given, and otherwise updates it.
+    /// Creates the application if `kind` is given, and otherwise updates it.
     pub(super) async fn run(
         self,
         client: &Client,
         format: Format,
-        new_kind: Option<String>,
+        kind: Option<ApplicationKind>,
     ) -> anyhow::Result<()> {
-        let Self { name, options, flags } = self;
-        let mut change = options.into_change()?;
-        change.is_new = Some(new_kind.is_some());
-        change.kind = new_kind;
-        if flags.dry_run {
-            let draft = preview(client, &name, &change).await?;
+        let change = SetApplication {
+            new: Some(kind.is_some()),
+            kind,
+            groups: (self.everyone || !self.group.is_empty()).then_some(self.group),
+            secret: self.secret_file.as_deref().map(read_shared_secret).transpose()?,
+            ..self.change
+        };
+        let name = &change.name;
+        if change.dry_run {
+            let draft = preview(client, &change).await?;
             output::note(&summary(&draft.application));
             return output::print_results(format, dry_run_lines(draft.impact.as_ref()), &to_json(&draft));
         }
-        if flags.confirmation.needs_prompt() || change.radius_clients.is_some() {
-            let impact = preview(client, &name, &change).await?.impact;
+        if self.confirmation.needs_prompt() || change.radius_clients.is_some() {
+            let impact = preview(client, &change).await?.impact;
             note_impact(impact.as_ref());
             if impact.is_none_or(|impact| !impact.groups.is_empty() || !impact.notes.is_empty()) {
-                flags.confirmation.confirm(&format!("Save application {name}?"))?;
+                self.confirmation.confirm(&format!("Save application {name}?"))?;
             }
         }
         let item = format!("applications.{name}");
-        let saved = what_changed::in_config(
-            client,
-            &[&item, "radius_clients.*"],
-            client.set_application(&name, &change),
-        )
-        .await?;
+        let saved =
+            what_changed::in_config(client, &[&item, "radius_clients.*"], client.run(&change)).await?;
         print_saved(format, &saved)
     }
 }
 
 impl Remove {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let Self { name, flags } = self;
-        let remove = |dry_run| client.remove_application(&name, dry_run);
-        if flags.dry_run || flags.confirmation.needs_prompt() {
-            let draft = remove(true).await?;
+        let name = &self.request.name;
+        if self.request.dry_run || self.confirmation.needs_prompt() {
+            let draft = client.run(&RemoveApplication { dry_run: true, ..self.request.clone() }).await?;
             what_changed::summarize("RADIUS clients that would be removed", &draft.removed_radius_clients);
-            if flags.dry_run {
+            if self.request.dry_run {
                 return output::print_results(format, dry_run_lines(draft.impact.as_ref()), &draft);
             }
             note_impact(draft.impact.as_ref());
-            flags.confirmation.confirm(&format!("Remove application {name}?"))?;
+            self.confirmation.confirm(&format!("Remove application {name}?"))?;
         }
-        let removed = remove(false).await?;
+        let removed = client.run(&self.request).await?;
         what_changed::summarize("RADIUS clients removed", &removed.removed_radius_clients);
         output::result(format, &format!("application {name} removed"), &removed)
     }
 }
 
-async fn preview(
-    client: &Client,
-    name: &str,
-    change: &ApplicationChange,
-) -> anyhow::Result<SavedApplication> {
-    let mut change = change.clone();
-    change.dry_run = true;
-    let draft = client.set_application(name, &change).await?;
+async fn preview(client: &Client, change: &SetApplication) -> anyhow::Result<SavedApplication> {
+    let draft = client.run(&SetApplication { dry_run: true, ..change.clone() }).await?;
     draft.warnings.iter().for_each(|warning| output::server_warning(warning));
     Ok(draft)
 }

@@ -2,6 +2,7 @@
 
 use clap::Subcommand;
 use serde_json::json;
+use tessera_client::{AddApplicationKey, RevokeApplicationKey};
 use tessera_client::{Client, Secret};
 
 use crate::command::prompt::Confirmation;
@@ -14,18 +15,16 @@ pub(crate) enum Key {
     ///
     /// An application can have two keys. The old one works until you revoke it.
     Add {
-        /// Application name
-        name: String,
+        #[command(flatten)]
+        request: AddApplicationKey,
         /// File containing the key; `-` reads it from standard input [default: generate one]
         #[arg(long, value_name = "FILE")]
         secret_file: Option<String>,
     },
     /// Revoke a key, so that logins with it are rejected.
     Revoke {
-        /// Application name
-        name: String,
-        /// Key ID from `tessera app show` [default: the older of two keys]
-        id: Option<String>,
+        #[command(flatten)]
+        request: RevokeApplicationKey,
         #[command(flatten)]
         confirmation: Confirmation,
     },
@@ -34,9 +33,9 @@ pub(crate) enum Key {
 impl Key {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::Add { name, secret_file } => {
-                let supplied = secret_file.as_deref().map(read_shared_secret).transpose()?;
-                let added = client.add_application_key(&name, supplied.as_ref()).await?;
+            Self::Add { mut request, secret_file } => {
+                request.secret = secret_file.as_deref().map(read_shared_secret).transpose()?;
+                let (added, name) = (client.run(&request).await?, request.name);
                 let key = added.key.as_ref().map(Secret::expose);
                 let message = format!("key {} added to application {name}", added.id);
                 if key.is_some() && format == Format::Text {
@@ -48,11 +47,12 @@ impl Key {
                     &json!({ "name": name, "id": added.id, "secret": key }),
                 )
             }
-            Self::Revoke { name, id, confirmation } => {
+            Self::Revoke { request, confirmation } => {
+                let RevokeApplicationKey { name, id } = &request;
                 let key = id.as_ref().map_or_else(|| "the older key".to_owned(), |id| format!("key {id}"));
                 confirmation
                     .confirm(&format!("Revoke {key} of {name}, and reject callers that still use it?"))?;
-                let id = client.revoke_application_key(&name, id.as_deref()).await?;
+                let id = client.run(&request).await?.id;
                 output::result(
                     format,
                     &format!("key {id} of application {name} revoked"),

@@ -1,6 +1,7 @@
 //! `tessera app list` and `tessera app show`.
 
 use anyhow::Context as _;
+use tessera_client::ListApplications;
 use tessera_client::{Application, ApplicationPolicy, ApplicationStatus, Client, OtherClients};
 use tessera_core::record::FirstFactor;
 use tessera_core::time::UnixMillis;
@@ -9,13 +10,13 @@ use crate::output::{self, Format};
 
 /// Returns the application, and the reason if its logins could not be read.
 pub(super) async fn find(client: &Client, name: &str) -> anyhow::Result<(ApplicationStatus, Option<String>)> {
-    let reply = client.applications(Some(name)).await?;
+    let reply = client.run(&ListApplications { name: Some(name.to_owned()) }).await?;
     let found = reply.applications.into_iter().find(|status| status.application.name == name);
     Ok((found.with_context(|| format!("application {name} not found"))?, reply.logins_unavailable))
 }
 
 pub(super) async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
-    let all = client.applications(None).await?;
+    let all = client.run(&ListApplications::default()).await?;
     if format == Format::Json {
         return output::json(&all);
     }
@@ -161,7 +162,7 @@ pub(super) fn summary(application: &Application) -> String {
         .methods
         .as_ref()
         .map_or_else(|| "any second factor".to_owned(), |methods| methods.join(" or "));
-    let first = match FirstFactor::find(first_factor) {
+    let first = match FirstFactor::named(first_factor) {
         Some(FirstFactor::Password) => "their password",
         Some(FirstFactor::Pin) => "their PIN",
         Some(FirstFactor::Application) => "the application's own first factor",

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use tessera_client::{Client, SigningKey};
+use tessera_client::{ListSigningKeys, RotateSigningKeys};
 
 use super::show::format_time;
 use crate::command::prompt::Confirmation;
@@ -12,23 +13,22 @@ pub(crate) struct SigningKeys {
     /// Publish new keys, unless some are already pending; they start to sign a day later
     #[arg(long)]
     rotate: bool,
-    /// Withdraw all other keys and sign with the new ones at once, for example after a leak
-    #[arg(long, requires = "rotate")]
-    now: bool,
+    #[command(flatten)]
+    rotation: RotateSigningKeys,
     #[command(flatten)]
     confirmation: Confirmation,
 }
 
 impl SigningKeys {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        if self.now {
+        if self.rotation.now {
             self.confirmation
                 .confirm("Withdraw all signing keys, and invalidate the ID tokens that they signed?")?;
         }
         let keys = if self.rotate {
-            client.rotate_signing_keys(self.now).await?
+            client.run(&self.rotation).await?
         } else {
-            client.signing_keys().await?
+            client.run(&ListSigningKeys).await?
         };
         if format != Format::Text {
             return output::json(&keys);
@@ -47,7 +47,7 @@ impl SigningKeys {
             &["ID", "ALGORITHM", "STATE", "SIGNS-FROM", "PUBLISHED-UNTIL"],
             keys.into_iter().map(row),
         );
-        if self.now {
+        if self.rotation.now {
             output::note("applications trust the withdrawn keys until they reload the key set");
         }
         Ok(())

@@ -1,12 +1,13 @@
 //! `tessera audit status`.
 
 use tessera_client::Client;
+use tessera_client::GetAuditStatus;
 
 use super::search::note_if_unavailable;
 use crate::output::{self, Format};
 
 pub(super) async fn run(client: &Client, format: Format) -> anyhow::Result<()> {
-    let status = client.audit_status().await.inspect_err(note_if_unavailable)?;
+    let status = client.run(&GetAuditStatus).await.inspect_err(note_if_unavailable)?;
     if format == Format::Json {
         return output::json(&status);
     }

@@ -1,6 +1,7 @@
 //! `tessera backup enable`: sets up scheduled backups on this machine.
 
 use std::path::{Path, PathBuf};
+use tessera_client::{CreateApiKey, RevokeApiKey};
 
 use clap::Args;
 use serde_json::json;
@@ -91,8 +92,14 @@ impl Enable {
         account.prepare_directory(&job.directory)?;
         prepare_backup_key(account, self.backup_key.as_deref())?;
 
-        let created =
-            admin.client.create_api_key(&job.api_key_name, &[BACKUP_SCOPE.to_owned()], None).await?;
+        let created = admin
+            .client
+            .run(&CreateApiKey {
+                name: job.api_key_name.clone(),
+                scope: vec![BACKUP_SCOPE.to_owned()],
+                lifetime: None,
+            })
+            .await?;
         account.write(API_KEY_FILE, created.key.expose())?;
         if let Some(ca) = &ca {
             account.write(CA_FILE, ca)?;
@@ -100,7 +107,7 @@ impl Enable {
         account.write(JOB_FILE, &serde_json::to_string_pretty(&job)?)?;
         units::configure(&job.directory, self.schedule.as_deref())?;
         if let Some(previous) = previous {
-            admin.client.revoke_api_key(&previous.api_key_name).await?;
+            admin.client.run(&RevokeApiKey { name: previous.api_key_name.clone() }).await?;
         }
         admin.finish()?;
         Ok((job, units::start(account)?))

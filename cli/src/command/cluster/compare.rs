@@ -1,6 +1,7 @@
 //! `tessera cluster compare`: check that all nodes hold the same state.
 
 use clap::Args;
+use tessera_client::CompareStates;
 use tessera_client::{NodeStatus, StateComparison};
 
 use crate::command::connection::Connection;
@@ -15,7 +16,7 @@ impl Compare {
         let admin = connection.connect().await?;
         // The server must respond before the client's own timeout expires.
         let limit = connection.timeout.saturating_sub(2).max(1);
-        let comparison = admin.client.compare_states(limit).await?;
+        let comparison = admin.client.run(&CompareStates { limit: Some(limit) }).await?;
         let head = ["ID", "LOG INDEX", "DIGEST", "STATE"];
         output::list(connection.format(), &comparison, &head, rows(&comparison))?;
         admin.finish()?;

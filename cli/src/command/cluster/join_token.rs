@@ -1,6 +1,7 @@
 //! `tessera cluster token` and `tessera cluster replace`.
 
 use std::time::Duration;
+use tessera_client::IssueJoinToken;
 
 use clap::Args;
 use serde_json::json;
@@ -15,9 +16,8 @@ const REPLACE_TOKEN_LIFETIME_SECONDS: u64 = 3600;
 
 #[derive(Args, Debug)]
 pub(crate) struct Token {
-    /// Lifetime of the join token in seconds [default: 3600]
-    #[arg(long, value_name = "SECONDS")]
-    lifetime: Option<u64>,
+    #[command(flatten)]
+    request: IssueJoinToken,
 }
 
 #[derive(Args, Debug)]
@@ -57,14 +57,15 @@ fn next_steps(node: u64) -> String {
 
 impl Token {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let token = client.cluster_token(None, self.lifetime).await?;
+        let token = client.run(&self.request).await?;
         show(&token, format)
     }
 }
 
 impl Replace {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let token = client.cluster_token(Some(self.old), Some(self.lifetime)).await?;
+        let token =
+            client.run(&IssueJoinToken { replaces: Some(self.old), lifetime: Some(self.lifetime) }).await?;
         show(&token, format)?;
         backup_reminder::remind(client, self.old).await;
         if !self.no_wait && format == Format::Text {

@@ -6,6 +6,7 @@
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use tessera_client::IssueJoinToken;
 
 use anyhow::Context as _;
 use clap::Args;
@@ -350,7 +351,8 @@ async fn request_invitation(connection: &Connection, config: &NodeConfig) -> any
     let advertise = config.cluster.advertised_address.as_str();
     let previous = status.nodes.iter().find(|node| node.raft_addr == advertise);
     let previous = previous.and_then(|node| node.id.parse().ok());
-    let token = admin.client.cluster_token(previous, Some(TOKEN_TTL_SECONDS)).await?;
+    let token =
+        admin.client.run(&IssueJoinToken { replaces: previous, lifetime: Some(TOKEN_TTL_SECONDS) }).await?;
     let peers = status.nodes.iter().filter(|node| node.reachable && node.raft_addr != advertise);
     Ok(Invitation { token, peers: peers.map(|node| node.raft_addr.clone()).collect() })
 }

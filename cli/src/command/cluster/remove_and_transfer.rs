@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 use std::time::Duration;
+use tessera_client::{LeaveCluster, RemoveNode};
 
 use anyhow::Context as _;
 use clap::Args;
@@ -72,7 +73,7 @@ pub(super) async fn retry_until_leader<T>(
 impl Remove {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         self.confirmation.confirm(&removal_prompt(self.node))?;
-        retry_until_leader(async || client.cluster_remove(self.node).await).await?;
+        retry_until_leader(async || client.run(&RemoveNode { node: self.node }).await).await?;
         let final_status = wait_for_removal(client, self.node, Duration::from_secs(self.wait)).await?;
         backup_reminder::remind(client, self.node).await;
         report(format, self.node, &final_status)
@@ -106,7 +107,8 @@ impl Leave {
         let others = before.nodes.iter().filter(|node| node.id != own_id && node.reachable);
         let others: Vec<String> =
             others.map(|node| node.api_url.clone()).filter(|url| !url.is_empty()).collect();
-        let node = retry_until_leader(async || client.cluster_leave().await).await?;
+        let node =
+            retry_until_leader(async || client.run(&LeaveCluster { on_stop: false }).await).await?.node;
         let others = connection.with_session(&others, admin.client.session())?;
         let final_status = wait_for_removal(&others, node, Duration::from_secs(self.wait)).await?;
         backup_reminder::remind(&others, node).await;
@@ -155,7 +157,11 @@ impl TransferLeadership {
             None => best_successor(&client.cluster_status().await?)?,
         };
         output::note(&format!("transferring leadership to node {target}"));
-        let milliseconds = retry_until_leader(async || client.cluster_transfer(target).await).await?;
+        let milliseconds = retry_until_leader(async || {
+            client.run(&tessera_client::TransferLeadership { node: target }).await
+        })
+        .await?
+        .milliseconds;
         let text = format!("node {target} became leader after {milliseconds} ms");
         let value = json!({ "leader": target, "milliseconds": milliseconds });
         output::result(format, &text, &value)

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use tessera_client::{LeaveCluster, RemoveNode};
 
 use anyhow::ensure;
 use clap::Args;
@@ -77,13 +78,14 @@ impl Shrink {
                 // Ask the node itself to leave, so that it drains its clients first.
                 let node_client = connection.with_session(&[node.api_url], session)?;
                 if self.on_stop {
-                    retry_until_leader(async || node_client.cluster_leave_on_stop().await).await?;
+                    retry_until_leader(async || node_client.run(&LeaveCluster { on_stop: true }).await)
+                        .await?;
                     deferred.push(id);
                     continue;
                 }
-                retry_until_leader(async || node_client.cluster_leave().await).await?;
+                retry_until_leader(async || node_client.run(&LeaveCluster { on_stop: false }).await).await?;
             } else {
-                retry_until_leader(async || admin.client.cluster_remove(id).await).await?;
+                retry_until_leader(async || admin.client.run(&RemoveNode { node: id }).await).await?;
             }
             status = wait_for_removal(&admin.client, id, Duration::from_secs(self.wait)).await?;
             removed.push(id);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::time::Duration;
+use tessera_client::TakeSnapshot;
 
 use clap::Args;
 use serde_json::json;
@@ -16,9 +17,8 @@ const WAIT_SECONDS: u64 = 300;
 
 #[derive(Args, Debug)]
 pub(crate) struct Snapshot {
-    /// Node ID [default: all nodes]
-    #[arg(value_name = "ID")]
-    node: Option<u64>,
+    #[command(flatten)]
+    request: TakeSnapshot,
     /// Seconds to wait for the snapshot
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
     wait: u64,
@@ -29,7 +29,7 @@ impl Snapshot {
         let admin = connection.connect().await?;
         let client = &admin.client;
         let before = client.cluster_status().await?;
-        let requests = client.cluster_snapshot(self.node).await?;
+        let requests = client.run(&self.request).await?;
         let targets: BTreeMap<String, i64> = requests
             .iter()
             .filter(|requests| requests.problem.is_none())

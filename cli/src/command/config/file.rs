@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io::{Read, Write as _};
 use std::path::{Path, PathBuf};
+use tessera_client::{ApplyConfig, ExportConfig};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
@@ -13,7 +14,7 @@ use tessera_core::text::charset::decode_text;
 use tessera_core::user::user_input::trim_secret_line;
 use toml::de::{DeTable, DeValue};
 
-use super::changes::{ChangeFlags, print_report};
+use super::changes::print_report;
 use crate::command::prompt;
 use crate::input;
 use crate::output::{self, Format};
@@ -31,7 +32,7 @@ const HEADER: &str = r#"# Tessera configuration. Apply it with `tessera config a
 "#;
 
 pub(super) async fn export(client: &Client, format: Format) -> anyhow::Result<()> {
-    let mut document = client.export_config().await?;
+    let mut document = client.run(&ExportConfig).await?;
     if matches!(format, Format::Json) {
         return output::json(&document);
     }
@@ -74,17 +75,8 @@ fn is_reference_key(name: &str) -> bool {
 pub(crate) struct Apply {
     /// TOML file as from `tessera config export`; `-` reads standard input
     file: PathBuf,
-    /// Also remove the items that the file lacks
-    ///
-    /// This applies to all sections, and resets settings to their defaults. An empty file is rejected.
-    ///
-    /// Pruning keeps the admin realm, `site_name`, the choice of default realm and providers, imported resolvers, and the
-    /// settings that say how long data is kept. It also keeps roles, administrators' exemptions, the portal's policy and
-    /// the passkey domain, unless the file has a policy of the same kind, as an export does.
-    #[arg(long)]
-    prune: bool,
     #[command(flatten)]
-    flags: ChangeFlags,
+    request: ApplyConfig,
 }
 
 impl Apply {
@@ -93,16 +85,16 @@ impl Apply {
             if self.file == Path::new("-") { read_text(std::io::stdin()) } else { read_file(&self.file) };
         let document = text.and_then(|text| parse(&text, self.file.parent().unwrap_or(Path::new(""))));
         let document = document.with_context(|| format!("failed to read {}", self.file.display()))?;
-        let mut preview = self.flags.options();
-        if prompt::is_interactive() && !preview.dry_run && !preview.enforce {
-            preview.dry_run = true;
-            let report = client.apply_config(&document, self.prune, preview).await?;
+        let mut preview = self.request.clone();
+        if prompt::is_interactive() && !preview.options.dry_run && !preview.options.enforce {
+            preview.options.dry_run = true;
+            let report = client.run_with_file(&preview, &document).await?;
             if report.warnings.iter().any(|warning| warning == SIGN_IN_WARNING) {
                 output::server_warning(SIGN_IN_WARNING);
                 prompt::confirm("Continue?")?;
             }
         }
-        print_report(format, &client.apply_config(&document, self.prune, self.flags.options()).await?)
+        print_report(format, &client.run_with_file(&self.request, &document).await?)
     }
 }
 

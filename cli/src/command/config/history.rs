@@ -1,9 +1,10 @@
 //! `tessera config history`, `diff` and `rollback`.
 
 use clap::Args;
-use tessera_client::{Client, ConfigChange, RollbackTarget};
+use tessera_client::{ChangeOptions, DiffConfig, GetConfigHistory, RollbackConfig};
+use tessera_client::{Client, ConfigChange};
 
-use super::changes::{ChangeFlags, print_report, print_warnings, summary};
+use super::changes::{print_report, print_warnings, summary};
 use crate::command::prompt::Confirmation;
 use crate::command::timestamp::{format_for_output, format_seconds};
 use crate::command::what_changed::diff_lines;
@@ -12,16 +13,13 @@ use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
 pub(crate) struct History {
-    /// Show only changes to items whose path contains this text, such as policies.vpn
-    item: Option<String>,
-    /// Maximum number of changes
-    #[arg(long, default_value_t = 20)]
-    limit: u64,
+    #[command(flatten)]
+    request: GetConfigHistory,
 }
 
 impl History {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let history = client.config_history(self.item.as_deref(), self.limit).await?;
+        let history = client.run(&self.request).await?;
         if matches!(format, Format::Json) {
             return output::json(&history);
         }
@@ -61,7 +59,7 @@ impl Diff {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (from, to) =
             if self.other.is_some() { (self.version, self.other) } else { (self.since, self.version) };
-        let diff = client.config_diff(from, to).await?;
+        let diff = client.run(&DiffConfig { from, to }).await?;
         let mut heading = format!("version {} to {}", diff.from, diff.to);
         if let Some(change) = &diff.change {
             heading += &format!(": {} at {}", change.action, change.time);
@@ -88,24 +86,21 @@ pub(crate) struct Rollback {
     #[arg(long)]
     undo: bool,
     #[command(flatten)]
-    flags: ChangeFlags,
+    options: ChangeOptions,
     #[command(flatten)]
     confirmation: Confirmation,
 }
 
 impl Rollback {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let target = if self.undo {
-            RollbackTarget::Undo(self.version)
-        } else {
-            RollbackTarget::Version(self.version)
-        };
-        let mut options = self.flags.options();
+        let (version, undo) = if self.undo { (None, Some(self.version)) } else { (Some(self.version), None) };
+        let roll_back = async |options| client.run(&RollbackConfig { version, undo, options }).await;
+        let mut options = self.options;
         if options.dry_run || !self.confirmation.needs_prompt() {
-            return print_report(format, &client.roll_back_config(target, options).await?);
+            return print_report(format, &roll_back(options).await?);
         }
         options.dry_run = true;
-        let preview = client.roll_back_config(target, options).await?;
+        let preview = roll_back(options).await?;
         if preview.items.is_empty() {
             return print_report(format, &preview);
         }
@@ -114,7 +109,7 @@ impl Rollback {
         impact::note(preview.impact.as_ref());
         self.confirmation.confirm("Apply these changes?")?;
         (options.dry_run, options.expected_version) = (false, Some(preview.version));
-        let report = client.roll_back_config(target, options).await?;
+        let report = roll_back(options).await?;
         output::result(format, &summary(&report), &report)
     }
 }

@@ -1,7 +1,7 @@
 //! The demo company's applications, one of each type.
 
 use anyhow::Context as _;
-use tessera_client::{ApplicationChange, Client, Secret};
+use tessera_client::{Client, ListApplications, OidcChange, RemoveApplication, Secret, SetApplication};
 use tessera_core::record::{ApplicationKind, FirstFactor};
 
 use super::data_dir::DevDir;
@@ -24,36 +24,47 @@ pub(super) struct Callers {
 
 pub(super) async fn create(client: &Client, directory: &DevDir, realm: &str) -> anyhow::Result<Callers> {
     // An interrupted start may have left applications whose keys are lost.
-    for status in client.applications(None).await?.applications {
+    for status in client.run(&ListApplications::default()).await?.applications {
         if [VPN, SSH, WIKI, INTRANET].contains(&status.application.name.as_str()) {
-            client.remove_application(&status.application.name, false).await?;
+            client.run(&RemoveApplication { name: status.application.name, dry_run: false }).await?;
         }
     }
     let add =
         async |name: &str, kind: ApplicationKind, first_factor: FirstFactor| -> anyhow::Result<Secret> {
-            let mut change = ApplicationChange::default();
-            change.kind = Some(kind.name().to_owned());
-            change.realm = Some(realm.to_owned());
-            change.first_factor = Some(first_factor.name().to_owned());
-            change.addresses = (kind == ApplicationKind::Radius).then(|| vec![VPN_ADDRESS.to_owned()]);
-            client.set_application(name, &change).await?.secret.context("the server generated no secret")
+            let change = SetApplication {
+                name: name.to_owned(),
+                kind: Some(kind),
+                realm: Some(realm.to_owned()),
+                first_factor: Some(first_factor),
+                address: (kind == ApplicationKind::Radius).then(|| vec![VPN_ADDRESS.to_owned()]),
+                ..SetApplication::default()
+            };
+            client.run(&change).await?.secret.context("the server generated no secret")
         };
     let caller = |key| Client::builder().urls(directory.urls()).application_key(key).build();
     add(VPN, ApplicationKind::Radius, FirstFactor::Password).await?;
-    client.set_application(INTRANET, &intranet(realm)).await?;
+    client.run(&intranet(realm)).await?;
     Ok(Callers {
         ssh: caller(add(SSH, ApplicationKind::Pam, FirstFactor::Application).await?)?,
         wiki: caller(add(WIKI, ApplicationKind::Api, FirstFactor::Pin).await?)?,
     })
 }
 
-fn intranet(realm: &str) -> ApplicationChange {
-    let mut change = ApplicationChange::default();
-    change.kind = Some(ApplicationKind::Oidc.name().to_owned());
-    change.realm = Some(realm.to_owned());
-    change.groups = Some(vec!["staff".to_owned()]);
-    change.redirect_uris = Some(vec![REDIRECT_URI.to_owned()]);
-    change.public = Some(true);
-    (change.claim_groups, change.claim_email) = (change.groups.clone(), Some(true));
-    change
+fn intranet(realm: &str) -> SetApplication {
+    let staff = Some(vec!["staff".into()]);
+    let oidc = OidcChange {
+        redirect_uris: Some(vec![REDIRECT_URI.to_owned()]),
+        public: Some(true),
+        claim_groups: staff.clone(),
+        claim_email: Some(true),
+        ..OidcChange::default()
+    };
+    SetApplication {
+        name: INTRANET.to_owned(),
+        kind: Some(ApplicationKind::Oidc),
+        realm: Some(realm.to_owned()),
+        groups: staff,
+        oidc,
+        ..SetApplication::default()
+    }
 }

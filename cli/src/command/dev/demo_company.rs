@@ -4,9 +4,10 @@
 //! realm `demo` small enough for examples and scripts.
 
 use std::time::SystemTime;
+use tessera_client::{AddAdmin, ListAdmins, RoleName, SetAdminPassword, SetSelfEnrollment};
 
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
-use tessera_client::{CheckRequest, Client, Method, Policy, PolicyFilter, Role, Secret};
+use tessera_client::{CheckRequest, Client, Method, Policy, PolicyFilter, Secret};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_core::settings::branding::BANNER_KEY;
@@ -105,7 +106,7 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
     let file = directory.path().join(format!("{REALM}.sqlite"));
     demo_directory::create(client, &file, REALM, users().map(|(employee, _)| employee)).await?;
     post(client, "/system/setConfig", &[(BANNER_KEY, BANNER)]).await?;
-    client.set_self_enrollment(true, Some(&public_url(directory))).await?;
+    client.run(&SetSelfEnrollment { enabled: true, portal: false, url: Some(public_url(directory)) }).await?;
     // People trying the demo have no device for its tokens, but must still be able to sign in.
     for policy in client.list_policies(&PolicyFilter::default()).await? {
         if policy.name.starts_with("self_enrollment") {
@@ -132,10 +133,15 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
 pub(super) async fn add_helpdesk(client: &Client, password: &str, realms: &[&str]) -> anyhow::Result<()> {
     let password = Secret::new(password);
     // The account already exists if an earlier start was interrupted.
-    if client.list_admins().await?.iter().any(|login| login == HELPDESK) {
-        client.set_admin_password(HELPDESK, &password).await?;
+    let username = HELPDESK.to_owned();
+    if client.run(&ListAdmins).await?.iter().any(|admin| admin.username == username) {
+        client.run(&SetAdminPassword { username, password: password.clone() }).await?;
     } else {
-        client.add_admin(HELPDESK, &password, Some((Role::HelpDesk, realms)), true).await?;
+        let (role, realms) =
+            (Some(RoleName::HelpDesk), Some(realms.iter().map(ToString::to_string).collect()));
+        client
+            .run(&AddAdmin { username, password: password.clone(), role, realms, password_only: true })
+            .await?;
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! Exchanges tokens with the cluster in batches.
 
 use std::time::Duration;
+use tessera_client::migration::ListMigrationChanges;
 
 use tessera_client::migration::{MigratedToken, TokenChange};
 use tessera_client::{Client, ClientError};
@@ -45,7 +46,7 @@ pub(super) async fn for_each_change(
 ) -> Result<(), ClientError> {
     let mut after = None;
     loop {
-        let page = client.migration_changes(after.as_deref()).await?;
+        let page = client.run(&ListMigrationChanges { after }).await?;
         page.tokens.into_iter().for_each(&mut visit);
         after = page.next;
         if after.is_none() {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Context as _;
 use clap::Args;
-use tessera_client::{Application, ApplicationChange, Client};
+use tessera_client::{Application, Client, ListApplications, SetApplication};
 use tessera_core::record::ApplicationKind;
 use tessera_migrate::report::{Direction, Kind, Logins};
 use tessera_migrate::{IpNet, Location, Plan, parse_network, recent_clients};
@@ -96,15 +96,19 @@ pub(super) async fn admit(client: &Client, added: Vec<String>) -> anyhow::Result
     }
     let existing =
         applications(client).await?.into_iter().filter(|application| application.name == APPLICATION);
-    let mut change = ApplicationChange::default();
-    change.kind = Some(ApplicationKind::Linotp.name().to_owned());
-    change.addresses = Some(existing.flat_map(|application| application.addresses).chain(added).collect());
-    let written = client.set_application(APPLICATION, &change).await;
+    let address = Some(existing.flat_map(|application| application.addresses).chain(added).collect());
+    let (name, kind) = (APPLICATION.to_owned(), Some(ApplicationKind::Linotp));
+    let written = client.run(&SetApplication { name, kind, address, ..SetApplication::default() }).await;
     written.map(drop).with_context(|| format!("failed to write the application {APPLICATION}"))
 }
 
 /// Returns the applications that are reached over HTTP, as the old server was.
 pub(super) async fn applications(client: &Client) -> anyhow::Result<Vec<Application>> {
-    let all = client.applications(None).await?.applications.into_iter().map(|status| status.application);
+    let all = client
+        .run(&ListApplications::default())
+        .await?
+        .applications
+        .into_iter()
+        .map(|status| status.application);
     Ok(all.filter(|application| application.radius_clients.is_empty()).collect())
 }

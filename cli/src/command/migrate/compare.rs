@@ -1,6 +1,7 @@
 //! `tessera migrate compare`.
 
 use std::collections::BTreeMap;
+use tessera_client::migration::CompareTokens;
 
 use serde_json::json;
 use tessera_client::Client;
@@ -19,9 +20,10 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
     let (_, mut plan) = source.read().await?;
     plan.report.keep_only(Kind::Token);
     let earlier_runs = conflicts::resolve_references(client, &mut plan).await?;
-    let results =
-        batches::send_all("comparing", &plan.tokens, async |batch| client.compare_tokens(batch).await)
-            .await?;
+    let results = batches::send_all("comparing", &plan.tokens, async |batch| {
+        client.run_with_file(&CompareTokens, batch).await
+    })
+    .await?;
     let count = |state| results.iter().filter(|result| result.state == state).count();
     let (equal, behind) = (count(ComparisonState::Equal), count(ComparisonState::Behind));
     let mut errors = BTreeMap::new();

@@ -1,6 +1,7 @@
 //! Writes resolvers, realms, providers and settings.
 
 use anyhow::Context as _;
+use tessera_client::migration::MigrateAdmins;
 use tessera_client::{Client, ClientError, ErrorKind, ImportedUsers};
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, type_name};
 use tessera_migrate::Plan;
@@ -92,7 +93,13 @@ pub(super) async fn extend_admin_realm(client: &Client, plan: &Plan) -> anyhow::
     added.retain(|spec| !realm.resolvers.contains(spec));
     if !added.is_empty() {
         client
-            .migrate_admin_realm(&[realm.resolvers, added].concat())
+            .run_with_file(
+                &MigrateAdmins {
+                    resolvers: Some([realm.resolvers, added].concat().join(",")),
+                    dry_run: false,
+                },
+                &[(); 0],
+            )
             .await
             .context("failed to write the admin realm")?;
     }

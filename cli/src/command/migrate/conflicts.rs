@@ -1,6 +1,7 @@
 //! Compares the plan with the cluster's configuration. Existing resolvers, realms and providers are never overwritten.
 
 use std::collections::BTreeMap;
+use tessera_client::migration::GetMigrationStatus;
 
 use serde_json::Value;
 use tessera_client::{Client, NewProvider, Provider, ProviderType, ResolverDetail};
@@ -36,7 +37,7 @@ pub(super) async fn skip_existing(
 ) -> anyhow::Result<()> {
     // The configuration is written before the first token, so existing tokens mean that this is a repeat run. In that
     // case, the operator's changes take precedence.
-    let is_repeat = client.migration_status().await?.tokens > 0;
+    let is_repeat = client.run(&GetMigrationStatus).await?.tokens > 0;
     skip_resolvers(client, plan, earlier_runs).await?;
     for realm in client.list_realms().await?.into_iter().filter(|realm| !realm.is_admin) {
         let planned = plan.realms.remove(&realm.name);

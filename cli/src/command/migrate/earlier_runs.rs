@@ -3,6 +3,7 @@
 //! The server itself keeps deleted tokens, administrators and policies from being created again.
 
 use std::collections::{BTreeMap, BTreeSet};
+use tessera_client::ListAdmins;
 
 use anyhow::Context as _;
 use tessera_client::{Client, PolicyFilter, ProviderType};
@@ -132,7 +133,9 @@ async fn existing_items(client: &Client) -> anyhow::Result<BTreeSet<String>> {
     let mut items: BTreeSet<String> =
         client.config().await?.keys().map(|key| item(Kind::Setting, key)).collect();
     items.extend(client.list_resolvers().await?.iter().map(|resolver| item(Kind::Resolver, &resolver.name)));
-    items.extend(client.list_admins().await?.iter().map(|login| item(Kind::Administrator, login)));
+    items.extend(
+        client.run(&ListAdmins).await?.iter().map(|admin| item(Kind::Administrator, &admin.username)),
+    );
     let policies = client.list_policies(&PolicyFilter::default()).await?;
     items.extend(
         policies.iter().filter(|policy| policy.active).map(|policy| item(Kind::Policy, &policy.name)),

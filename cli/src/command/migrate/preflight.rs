@@ -2,9 +2,10 @@
 //! before its first write, and for a reason that `check` has shown.
 
 use std::collections::BTreeMap;
+use tessera_client::ApplyConfig;
 
 use serde_json::{Value, json};
-use tessera_client::{Client, ClientError, ConfigChangeOptions, ResolverCheck, ResolverReport};
+use tessera_client::{ChangeOptions, Client, ClientError, ResolverCheck, ResolverReport};
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, type_name};
 use tessera_core::settings;
 use tessera_migrate::Plan;
@@ -175,11 +176,14 @@ async fn find_rejected<'a>(
     client: &Client,
     items: &'a [Item],
 ) -> Result<Vec<(&'a Item, String)>, ClientError> {
-    let options = ConfigChangeOptions { dry_run: true, enforce: true, ..ConfigChangeOptions::default() };
+    let options = ChangeOptions { dry_run: true, enforce: true, ..ChangeOptions::default() };
     let (mut accepted, mut rejected, mut groups) = (Vec::<&Item>::new(), Vec::new(), vec![items]);
     while let Some(group) = groups.pop().filter(|group| !group.is_empty()) {
         let file = document(&accepted, group);
-        match (split_rejection(client.apply_config(&file, false, options).await)?, group) {
+        match (
+            split_rejection(client.run_with_file(&ApplyConfig { prune: false, options }, &file).await)?,
+            group,
+        ) {
             (Ok(_), _) => accepted.extend(group.iter()),
             (Err(cause), [item]) => rejected.push((item, cause)),
             (Err(_), _) => groups.extend(group.chunks(group.len().div_ceil(2)).rev()),

@@ -1,11 +1,12 @@
 //! `tessera migrate status`.
 
 use tessera_client::Client;
+use tessera_client::migration::GetMigrationStatus;
 
 use crate::output::{self, Format};
 
 pub(super) async fn run(client: &Client, format: Format) -> anyhow::Result<()> {
-    let status = client.migration_status().await?;
+    let status = client.run(&GetMigrationStatus).await?;
     let mut lines = vec![
         format!("migrated tokens: {}", status.tokens),
         format!("tokens with an old PIN or password hash: {}", status.foreign_pins),

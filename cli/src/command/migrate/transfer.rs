@@ -4,10 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::BufWriter;
 use std::path::PathBuf;
+use tessera_client::migration::GetMigrationStatus;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
-use tessera_client::migration::{BATCH_LEN_MAX, MigrationMode, MigrationOutcome, MigrationResult};
+use tessera_client::migration::{
+    BATCH_LEN_MAX, MigrateAdmins, MigratePolicies, MigrateTokens, MigrationOutcome, MigrationResult,
+    RecordAuditExport,
+};
 use tessera_client::{Client, Policy, PolicyFilter, ShowRequest};
 use tessera_core::record::CREDENTIAL_ID;
 use tessera_core::text::shell::shell_quote;
@@ -90,7 +94,7 @@ impl Check {
         location: &Location,
         plan: &mut Plan,
     ) -> anyhow::Result<(Vec<String>, Option<Policy>)> {
-        let is_repeat = client.migration_status().await?.tokens > 0;
+        let is_repeat = client.run(&GetMigrationStatus).await?.tokens > 0;
         let admitted =
             self.clients.plan(location, plan, &clients::applications(client).await?, is_repeat).await;
         Ok((admitted, if is_repeat { None } else { portal::plan(client, plan).await? }))
@@ -118,7 +122,7 @@ impl Transfer {
     pub(super) async fn sync(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (_, mut plan) = self.source.read().await?;
         anyhow::ensure!(
-            client.migration_status().await?.tokens > 0,
+            client.run(&GetMigrationStatus).await?.tokens > 0,
             "no token has been migrated; use `tessera migrate run` first"
         );
         plan.report.keep_only(Kind::Token);
@@ -193,7 +197,10 @@ impl Run {
                 .await
                 .context("failed to export the audit log")?;
             client
-                .record_audit_export(&file.file_name().unwrap_or_default().to_string_lossy(), &digest)
+                .run(&RecordAuditExport {
+                    name: file.file_name().unwrap_or_default().to_string_lossy().into_owned(),
+                    sha256: digest.clone(),
+                })
                 .await?;
         }
         if let Some(policy) = &portal {
@@ -302,11 +309,19 @@ fn record(entry: &mut Entry, result: &MigrationResult) -> &'static str {
     name
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum MigrationMode {
+    /// Only reports what a run would do.
+    Check,
+    Run,
+}
+
 async fn send_tokens(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<TokenCounts> {
     let label = if mode == MigrationMode::Check { "checking" } else { "migrating" };
-    let results =
-        batches::send_all(label, &plan.tokens, async |batch| client.migrate_tokens(batch, mode).await)
-            .await?;
+    let results = batches::send_all(label, &plan.tokens, async |batch| {
+        client.run_with_file(&MigrateTokens { dry_run: mode == MigrationMode::Check }, batch).await
+    })
+    .await?;
     let (mut counts, mut errors) = (TokenCounts::new(), BTreeMap::new());
     for (token, result) in plan.tokens.iter().zip(results) {
         *counts.entry(record(plan.report.entry(Kind::Token, &token.serial), &result)).or_default() += 1;
@@ -319,7 +334,13 @@ async fn send_tokens(client: &Client, plan: &mut Plan, mode: MigrationMode) -> a
 /// Returns the names of those that are new or updated.
 async fn send_policies(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<Vec<String>> {
     let mut written = Vec::new();
-    for result in client.migrate_policies(&plan.policies.to_request(), mode).await? {
+    for result in client
+        .run_with_file(
+            &MigratePolicies { dry_run: mode == MigrationMode::Check },
+            &plan.policies.to_request(),
+        )
+        .await?
+    {
         written.extend(name_if_written(&result));
         record(plan.report.entry(Kind::Policy, plan.policies.origin(&result.name)), &result);
         if matches!(result.outcome, MigrationOutcome::ChangedInTessera | MigrationOutcome::DeletedInTessera) {
@@ -341,7 +362,10 @@ async fn send_policies(client: &Client, plan: &mut Plan, mode: MigrationMode) ->
 async fn send_admins(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<Vec<String>> {
     let mut written = Vec::new();
     for batch in plan.admins.chunks(BATCH_LEN_MAX) {
-        for result in client.migrate_admins(batch, mode).await? {
+        for result in client
+            .run_with_file(&MigrateAdmins { resolvers: None, dry_run: mode == MigrationMode::Check }, batch)
+            .await?
+        {
             written.extend(name_if_written(&result));
             let entry = plan.report.entry(Kind::Administrator, &result.name);
             record(entry, &result);

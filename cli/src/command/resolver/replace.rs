@@ -1,7 +1,7 @@
 //! `tessera resolver replace`.
 
 use clap::Args;
-use tessera_client::{Client, ReplaceMode, ResolverReplacement};
+use tessera_client::{Client, ReplaceResolver, ResolverReplacement};
 
 use crate::command::prompt::Confirmation;
 use crate::output::{self, Format};
@@ -11,39 +11,28 @@ const LOGINS_MAX: usize = 200;
 
 #[derive(Args, Debug)]
 pub(crate) struct Replace {
-    /// Resolver in use
-    old: String,
-    /// Resolver that takes its place
-    new: String,
-    /// Show what would change and what has no match, without changing anything
-    #[arg(long)]
-    dry_run: bool,
-    /// Proceed although a group has no match, a rule would apply to other users, or most tokens would stop working
-    #[arg(long)]
-    force: bool,
+    #[command(flatten)]
+    request: ReplaceResolver,
     #[command(flatten)]
     confirmation: Confirmation,
 }
 
 impl Replace {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        if !self.dry_run && self.confirmation.needs_prompt() {
-            let preview = client.replace_resolver(&self.old, &self.new, ReplaceMode::DryRun).await?;
+        if !self.request.dry_run && self.confirmation.needs_prompt() {
+            let preview = client.run(&ReplaceResolver { dry_run: true, ..self.request.clone() }).await?;
             self.describe(&preview).iter().for_each(|line| output::note(line));
-            anyhow::ensure!(self.force || preview.objection.is_none(), "nothing was changed");
-            self.confirmation.confirm(&format!("Replace resolver {} with {}?", self.old, self.new))?;
+            anyhow::ensure!(self.request.force || preview.objection.is_none(), "nothing was changed");
+            self.confirmation
+                .confirm(&format!("Replace resolver {} with {}?", self.request.from, self.request.to))?;
         }
-        let mode = match (self.dry_run, self.force) {
-            (true, _) => ReplaceMode::DryRun,
-            (false, true) => ReplaceMode::Forced,
-            (false, false) => ReplaceMode::Checked,
-        };
-        let result = client.replace_resolver(&self.old, &self.new, mode).await?;
+        let result = client.run(&self.request).await?;
         output::print_results(format, self.describe(&result), &result)
     }
 
     fn describe(&self, result: &ResolverReplacement) -> Vec<String> {
-        let (Self { old, new, .. }, verb) = (self, if result.dry_run { "would replace" } else { "replaced" });
+        let (ReplaceResolver { from: old, to: new, .. }, verb) =
+            (&self.request, if result.dry_run { "would replace" } else { "replaced" });
         let mut lines =
             vec![format!("{verb} resolver {old} with {new}; both count as holding the same people")];
         lines.push(format!("tokens: {} moved, {} left behind", result.tokens, result.tokens_left));
@@ -85,7 +74,7 @@ impl Replace {
                 one.examples.join(", ")
             ));
         }
-        if let Some(objection) = result.objection.as_ref().filter(|_| result.dry_run && !self.force) {
+        if let Some(objection) = result.objection.as_ref().filter(|_| result.dry_run && !self.request.force) {
             lines.push(format!("this needs --force, because {objection}"));
         }
         lines

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
+use tessera_client::EndSessions;
 
 use clap::Args;
 use serde_json::{Value, json};
@@ -323,7 +324,7 @@ async fn warn_if_limited(client: &Client, user: &UserRef) {
 /// Unassigning an active token also ends the sessions, so a failure here, such as a missing permission, is reported but
 /// is not fatal.
 async fn end_sessions(client: &Client, user: &UserRef) {
-    if let Err(problem) = client.end_sessions(user).await {
+    if let Err(problem) = client.run(&EndSessions { user: user.clone() }).await {
         output::note(&format!("failed to end the sessions of {}: {problem}", user.login));
     }
 }

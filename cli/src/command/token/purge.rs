@@ -1,6 +1,7 @@
 //! `tessera token purge`: delete tokens so that they cannot be restored.
 
 use std::collections::BTreeSet;
+use tessera_client::PurgeToken;
 
 use clap::Args;
 use tessera_client::{Client, ClientError};
@@ -44,10 +45,10 @@ impl Purge {
 
 async fn purge(client: &Client, serial: &str) -> Result<(), ClientError> {
     batch_runner::with_retries(|attempt| async move {
-        match client.purge_token(serial).await {
+        match client.run(&PurgeToken { serial: serial.to_owned() }).await {
             // The reply to an earlier attempt was lost.
             Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if attempt > 1 => Ok(()),
-            result => result,
+            result => result.map(drop),
         }
     })
     .await

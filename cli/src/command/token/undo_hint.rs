@@ -1,5 +1,6 @@
 //! Groups a command's requests into one operation, and tells the user how to undo it.
 
+use tessera_client::ListUndoOperations;
 use tessera_client::{Client, ClientError, UndoFilter};
 
 use super::batch_runner::format_count;
@@ -16,9 +17,10 @@ pub(super) fn new_operation_id() -> Result<String, ClientError> {
 /// Asks the server what it has kept, so that nothing is promised if undo is turned off or the server is LinOTP.
 pub(super) async fn print(client: &Client, id: &str) {
     let filter = UndoFilter { operation: Some(id.to_owned()), ..UndoFilter::default() };
-    let Some(list) =
-        side_request::or_warn("check whether this can be undone", client.undo_operations(&filter, 1).await)
-    else {
+    let Some(list) = side_request::or_warn(
+        "check whether this can be undone",
+        client.run(&ListUndoOperations { filter, limit: Some(1) }).await,
+    ) else {
         return;
     };
     if list.full && list.retention_days > 0 {

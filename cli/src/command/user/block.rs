@@ -1,67 +1,45 @@
 //! `tessera user block` and `unblock`.
 
-use clap::Args;
-use tessera_client::{Client, UserBlock, UserRef};
+use tessera_client::{BlockUser, UnblockUser};
+use tessera_client::{Client, UserBlock};
 
 use crate::output::{self, Format};
-
-#[derive(Args, Debug)]
-pub(crate) struct BlockArgs {
-    /// User's login
-    #[arg(value_name = "LOGIN")]
-    owner: String,
-    /// Change only this realm [default: all realms of the default realm's user that you manage]
-    #[arg(long)]
-    realm: Option<String>,
-}
 
 fn realms(result: &UserBlock) -> String {
     [std::slice::from_ref(&result.realm), &result.also_realms].concat().join(", ")
 }
 
-impl BlockArgs {
-    fn into_user(self) -> UserRef {
-        UserRef { login: self.owner, realm: self.realm, resolver: None }
+pub(super) async fn block(request: &BlockUser, client: &Client, format: Format) -> anyhow::Result<()> {
+    let result = client.run(request).await?;
+    let UserBlock { user, changed, other_realms, .. } = &result;
+    let realm = realms(&result);
+    if !other_realms.is_empty() {
+        output::note(&format!("{user} can still log in to these realms: {}", other_realms.join(", ")));
     }
+    let text = format!("{user} {} blocked in realm {realm}", if *changed { "is now" } else { "was already" });
+    output::result(format, &text, &serde_json::to_value(&result)?)
+}
 
-    pub(super) async fn block(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let result = client.block_user(&self.into_user()).await?;
-        let UserBlock { user, changed, other_realms, .. } = &result;
-        let realm = realms(&result);
-        if !other_realms.is_empty() {
-            output::note(&format!("{user} can still log in to these realms: {}", other_realms.join(", ")));
-        }
-        let text =
-            format!("{user} {} blocked in realm {realm}", if *changed { "is now" } else { "was already" });
-        output::result(format, &text, &serde_json::to_value(&result)?)
+pub(super) async fn unblock(request: &UnblockUser, client: &Client, format: Format) -> anyhow::Result<()> {
+    let result = client.run(request).await?;
+    let UserBlock { user, changed, other_realms, resumed_tokens, suspended_tokens, .. } = &result;
+    let realm = realms(&result);
+    if !other_realms.is_empty() {
+        output::note(&format!("{user} is still blocked in these realms: {}", other_realms.join(", ")));
     }
-
-    pub(super) async fn unblock(
-        self,
-        client: &Client,
-        format: Format,
-        same_as: Option<&str>,
-    ) -> anyhow::Result<()> {
-        let result = client.unblock_user(&self.into_user(), same_as).await?;
-        let UserBlock { user, changed, other_realms, resumed_tokens, suspended_tokens, .. } = &result;
-        let realm = realms(&result);
-        if !other_realms.is_empty() {
-            output::note(&format!("{user} is still blocked in these realms: {}", other_realms.join(", ")));
-        }
-        if !suspended_tokens.is_empty() {
-            output::note(&format!(
-                "these tokens stay suspended, because they may be an earlier user's or also work outside your realms; \
-                 remove them, hand them over with `tessera token assign`, or confirm a rename with `--same-as`: {}",
-                suspended_tokens.join(", ")
-            ));
-        }
-        let text = match (changed, resumed_tokens.join(", ").as_str()) {
-            (false, _) => format!("{user} was not blocked in realm {realm}"),
-            (true, "") => format!("{user} is no longer blocked in realm {realm}"),
-            (true, tokens) => format!(
-                "{user} is not blocked in realm {realm}, and these tokens are no longer suspended: {tokens}"
-            ),
-        };
-        output::result(format, &text, &serde_json::to_value(&result)?)
+    if !suspended_tokens.is_empty() {
+        output::note(&format!(
+            "these tokens stay suspended, because they may be an earlier user's or also work outside your realms; \
+             remove them, hand them over with `tessera token assign`, or confirm a rename with `--same-as`: {}",
+            suspended_tokens.join(", ")
+        ));
     }
+    let text = match (changed, resumed_tokens.join(", ").as_str()) {
+        (false, _) => format!("{user} was not blocked in realm {realm}"),
+        (true, "") => format!("{user} is no longer blocked in realm {realm}"),
+        (true, tokens) => format!(
+            "{user} is not blocked in realm {realm}, and these tokens are no longer suspended: {tokens}"
+        ),
+    };
+    output::result(format, &text, &serde_json::to_value(&result)?)
 }

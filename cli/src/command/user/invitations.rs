@@ -1,12 +1,12 @@
 //! `tessera user invitations`: email enrollment links to many users.
 
 use std::time::Duration;
+use tessera_client::{
+    CancelInvitations, ListInvitationJobs, ListUserStatus, SendReminders, ShowInvitationJob, StartInvitations,
+};
 
 use clap::{Args, Subcommand};
-use tessera_client::{
-    Client, InvitationJob, InvitationJobDetails, InvitationOptions, InvitationPhase, UserFilter,
-    UserStatusQuery,
-};
+use tessera_client::{Client, InvitationJob, InvitationJobDetails, InvitationPhase};
 
 use super::status::ensure_complete;
 use crate::command::prompt::Confirmation;
@@ -38,55 +38,24 @@ pub(crate) enum Invitations {
     /// failed if the mail server rejects the email or defers it five times. Later bounces are not tracked.
     #[command(after_help = "Example:\n  tessera user invitations show 1 --wait")]
     Show {
-        /// ID of the job
-        id: u32,
+        #[command(flatten)]
+        job: ShowInvitationJob,
         /// Wait until the job has stopped sending
         #[arg(long)]
         wait: bool,
     },
     /// Resend a job's unused links.
     #[command(after_help = "Example:\n  tessera user invitations remind 1")]
-    Remind {
-        /// ID of the job
-        id: u32,
-    },
+    Remind(SendReminders),
     /// Stop a job's invitations and reminders.
     #[command(after_help = "Example:\n  tessera user invitations cancel 1 --revoke")]
-    Cancel {
-        /// ID of the job
-        id: u32,
-        /// Also revoke the links that have not been used
-        #[arg(long)]
-        revoke: bool,
-    },
+    Cancel(CancelInvitations),
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct Start {
-    /// Realm whose users are invited
-    #[arg(long)]
-    realm: String,
-    /// Only members of this directory group
-    #[arg(long)]
-    group: Option<String>,
-    /// Only users whose name, username or email address contains these words
-    #[arg(long, value_name = "TEXT")]
-    search: Option<String>,
-    /// Token type [default: totp]
-    #[arg(long = "type", value_name = "TYPE", value_parser = ["totp", "hmac", "fido2", "push", "qr"])]
-    token_type: Option<String>,
-    /// Emails per minute for this job, at most 60,000 and within the provider's budget [default: 30]
-    #[arg(long, value_name = "NUMBER")]
-    rate: Option<u32>,
-    /// Days until a link expires, at most 30 [default: 14]
-    #[arg(long, value_name = "DAYS")]
-    valid_days: Option<u32>,
-    /// Number of reminders, at most 5 [default: 2]
-    #[arg(long, value_name = "NUMBER")]
-    reminders: Option<u32>,
-    /// Days between reminders [default: 4]
-    #[arg(long, value_name = "DAYS")]
-    reminder_days: Option<u32>,
+    #[command(flatten)]
+    request: StartInvitations,
     /// Count the recipients without sending anything
     #[arg(long)]
     dry_run: bool,
@@ -104,9 +73,9 @@ impl Invitations {
         let job = match self {
             Self::Start(start) => return start.run(client, format).await,
             Self::List => return list(client, format).await,
-            Self::Show { id, wait } => return show(client, format, id, wait).await.map(drop),
-            Self::Remind { id } => client.send_reminders(id).await?,
-            Self::Cancel { id, revoke } => client.cancel_invitations(id, revoke).await?,
+            Self::Show { job, wait } => return show(client, format, job.id, wait).await.map(drop),
+            Self::Remind(request) => client.run(&request).await?,
+            Self::Cancel(request) => client.run(&request).await?,
         };
         output::result(format, &summary(&job), &job)
     }
@@ -114,12 +83,16 @@ impl Invitations {
 
 impl Start {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let filter = UserFilter { realm: Some(self.realm), group: self.group, search: self.search };
         if self.dry_run || self.confirmation.needs_prompt() {
-            let status = Some("not_enrolled".to_owned());
-            let query =
-                UserStatusQuery { filter: filter.clone(), status, offset: 0, limit: 0, refresh: true };
-            let list = client.user_status(&query).await?;
+            let query = ListUserStatus {
+                realm: Some(self.request.realm.clone()),
+                filter: self.request.filter.clone(),
+                status: Some("not_enrolled".to_owned()),
+                limit: Some(0),
+                refresh: true,
+                ..ListUserStatus::default()
+            };
+            let list = client.run(&query).await?;
             ensure_complete(&list)?;
             let (total, without_email) = (list.total, list.without_email);
             let text = format!("Users to invite: {total} ({without_email} without an email address).");
@@ -132,14 +105,7 @@ impl Start {
             }
             self.confirmation.confirm(&format!("{text} Send the invitations?"))?;
         }
-        let options = InvitationOptions {
-            token_type: self.token_type,
-            rate: self.rate,
-            valid_days: self.valid_days,
-            reminders: self.reminders,
-            reminder_days: self.reminder_days,
-        };
-        let id = client.start_invitations(&filter, &options).await?.id;
+        let id = client.run(&self.request).await?.id;
         output::note(&format!(
             "Job {id} is running in the background. Check it with `tessera user invitations show {id}`."
         ));
@@ -150,7 +116,7 @@ impl Start {
 }
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
-    let jobs = client.invitation_jobs().await?;
+    let jobs = client.run(&ListInvitationJobs).await?;
     if format == Format::Json {
         return output::json(&jobs);
     }
@@ -179,7 +145,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
 async fn show(client: &Client, format: Format, id: u32, wait: bool) -> anyhow::Result<InvitationJob> {
     let mut reported_error = None;
     let details = loop {
-        let details = client.invitation_job(id).await?;
+        let details = client.run(&ShowInvitationJob { id }).await?;
         let job = &details.job;
         if let Some(error) = job.error.as_ref().filter(|_| job.error != reported_error) {
             output::print_progress("");

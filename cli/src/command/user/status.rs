@@ -1,7 +1,8 @@
 //! `tessera user status`: list users with their enrollment status.
 
 use clap::Args;
-use tessera_client::{Client, UserFilter, UserStatusList, UserStatusQuery, UserWithStatus};
+use tessera_client::{Client, UserStatusList, UserWithStatus};
+use tessera_client::{ListUserStatus, USER_STATUSES};
 
 use crate::command::timestamp::format_seconds;
 use crate::output::{self, Format};
@@ -10,29 +11,12 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera user status --realm demo
   tessera user status --realm demo --status not_enrolled --csv";
 
-const STATUSES: [&str; 6] = ["not_enrolled", "invited", "enrolled", "locked", "disabled", "blocked"];
 const PAGE_SIZE: usize = 10_000;
 
 #[derive(Args, Debug)]
 pub(crate) struct Status {
-    /// Realm to list [default: all realms]
-    #[arg(long)]
-    realm: Option<String>,
-    /// Only members of this directory group
-    ///
-    /// LDAP groups come from `memberOf`, `member`, `uniqueMember` and `memberUid`, and include nested groups. In an
-    /// SQL resolver, map a column with their names to the field `groups`.
-    #[arg(long)]
-    group: Option<String>,
-    /// Only users whose name, username or email address contains these words
-    ///
-    /// Also matches phone numbers and `alice@office`. Both Muller and Mueller find Müller. Accounts that are
-    /// disabled in the directory appear only in searches.
-    #[arg(long, value_name = "TEXT")]
-    search: Option<String>,
-    /// Only users with this status
-    #[arg(long, value_parser = STATUSES)]
-    status: Option<String>,
+    #[command(flatten)]
+    query: ListUserStatus,
     /// Print CSV for a spreadsheet
     #[arg(long)]
     csv: bool,
@@ -41,20 +25,18 @@ pub(crate) struct Status {
 impl Status {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         anyhow::ensure!(!self.csv || format != Format::Json, "--csv cannot be combined with --json");
-        let filter = UserFilter { realm: self.realm, group: self.group, search: self.search };
         let limit = if self.csv { 0 } else { PAGE_SIZE };
-        let mut query = UserStatusQuery { filter, status: self.status, offset: 0, limit, refresh: true };
-        let mut list = client.user_status(&query).await?;
+        let mut query = ListUserStatus { limit: Some(limit), ..self.query };
+        let mut list = client.run(&query).await?;
         if self.csv {
             ensure_complete(&list)?;
-            output::print_raw(
-                client.user_status_csv(&query.filter, query.status.as_deref()).await?.as_bytes(),
-            );
+            (query.outform, query.refresh) = (Some("csv".to_owned()), false);
+            output::print_raw(client.run_for_text(&query).await?.as_bytes());
             return Ok(());
         }
         for offset in (PAGE_SIZE..usize::try_from(list.total)?).step_by(PAGE_SIZE) {
             (query.offset, query.refresh) = (offset, false);
-            list.users.extend(client.user_status(&query).await?.users);
+            list.users.extend(client.run(&query).await?.users);
         }
         if format == Format::Json {
             output::json(&list)?;
@@ -67,7 +49,7 @@ impl Status {
             let count = |status: &str| {
                 format!("{} {}", list.counts.get(status).unwrap_or(&0), status.replace('_', " "))
             };
-            output::note(&STATUSES.map(count).join(", "));
+            output::note(&USER_STATUSES.map(count).join(", "));
         }
         ensure_complete(&list)
     }

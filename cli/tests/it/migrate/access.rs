@@ -9,12 +9,17 @@ use super::fixture::{Migration, USUAL_LOSSES, left_out};
 async fn on_new_cluster(name: &str) -> Migration {
     let migration = Migration::start_without_servers(name).await;
     migration.cluster.run_ok(&["app", "remove", "linotp", "--yes"]);
-    migration.client.set_invite_only(None).await.unwrap();
+    migration
+        .client
+        .run(&tessera_client::SetSelfEnrollment { portal: true, ..Default::default() })
+        .await
+        .unwrap();
     migration
 }
 
 async fn admitted(migration: &Migration) -> Vec<String> {
-    let applications = migration.client.applications(None).await.unwrap().applications;
+    let applications =
+        migration.client.run(&tessera_client::ListApplications::default()).await.unwrap().applications;
     applications.into_iter().flat_map(|status| status.application.addresses).collect()
 }
 
@@ -66,10 +71,14 @@ async fn without_a_log_the_clients_must_be_named_or_their_loss_accepted() {
 #[tokio::test]
 async fn migrated_users_get_no_portal_until_the_operator_opens_it() {
     let migration = on_new_cluster("linotp").await;
-    let has_portal = async || migration.client.self_enrollment().await.unwrap().portal;
+    let has_portal = async || migration.client.run(&tessera_client::GetSelfEnrollment).await.unwrap().portal;
     migration.run();
     assert!(!has_portal().await);
-    migration.client.set_invite_only(None).await.unwrap();
+    migration
+        .client
+        .run(&tessera_client::SetSelfEnrollment { portal: true, ..Default::default() })
+        .await
+        .unwrap();
     migration.run();
     assert!(has_portal().await);
 }

@@ -69,7 +69,7 @@ async fn check_names_everything_that_stops_a_run() {
     let old = &migration.old;
     old.replace(sample_file("stores/users.passwd").to_str().unwrap(), &old.path("missing")).await;
     old.execute("DROP TABLE members").await;
-    let before = migration.client.export_config().await.unwrap();
+    let before = migration.client.run(&tessera_client::ExportConfig).await.unwrap();
     for command in ["check", "run"] {
         let (output, error) = migration.migrate(&[command, "--accept=all"]);
         let error = error.unwrap();
@@ -77,7 +77,7 @@ async fn check_names_everything_that_stops_a_run() {
             assert!(error.contains(&format!("the resolver {name} does not work")), "{error}");
             assert!(left_out(&output, "resolver").contains(&name), "{output:#}");
         }
-        assert_eq!(migration.client.export_config().await.unwrap(), before);
+        assert_eq!(migration.client.run(&tessera_client::ExportConfig).await.unwrap(), before);
     }
     std::fs::write(old.path("missing"), "yves:$y$j9T$salt$checksum:1:1:\nroot:x:0:0:\n").unwrap();
     let (output, _) = migration.migrate(&["check"]);
@@ -93,8 +93,12 @@ async fn check_finds_the_realms_and_providers_that_the_server_rejects() {
     migration.old.execute("UPDATE smsgatewayoption SET Value = '9999' WHERE Key = 'TIMEOUT'").await;
     let taken =
         json!({ "realms": { "own": { "resolvers": "werkldap" } }, "realm_aliases": { "club": "own" } });
-    let options = tessera_client::ConfigChangeOptions::default();
-    migration.client.apply_config(&taken, false, options).await.unwrap();
+    let options = tessera_client::ChangeOptions::default();
+    migration
+        .client
+        .run_with_file(&tessera_client::ApplyConfig { prune: false, options }, &taken)
+        .await
+        .unwrap();
     let error = migration.migrate(&["check"]).1.unwrap();
     assert!(error.contains("the realm club does not work"), "{error}");
 

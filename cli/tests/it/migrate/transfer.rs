@@ -132,7 +132,10 @@ async fn a_repeated_run_adds_managed_users_unless_some_were_deleted() {
 async fn foreign_hashes_survive_a_key_rotation_and_a_restore() {
     let mut migration = Migration::start_without_servers("linotp").await;
     migration.run();
-    let (source, status) = (&migration.cluster, migration.client.migration_status().await.unwrap());
+    let (source, status) = (
+        &migration.cluster,
+        migration.client.run(&tessera_client::migration::GetMigrationStatus).await.unwrap(),
+    );
     let [keys, backup_key, backup] = ["cluster.key", "backup.key", "backup"].map(|name| source.path(name));
     source.run_ok(&["key", "add", &keys]);
     wait_until("the node has the new key", || {
@@ -156,10 +159,10 @@ async fn foreign_hashes_survive_a_key_rotation_and_a_restore() {
     target.resume();
     (migration.client, migration.cluster) = (target.client().await, target);
 
-    assert_eq!(migration.client.migration_status().await.unwrap(), status);
+    assert_eq!(migration.client.run(&tessera_client::migration::GetMigrationStatus).await.unwrap(), status);
     assert!(migration.accepts("OATH0001", 4).await);
     migration.admin("zoltan", "Zweiter-Admin-2").await;
-    let after = migration.client.migration_status().await.unwrap();
+    let after = migration.client.run(&tessera_client::migration::GetMigrationStatus).await.unwrap();
     assert_eq!(
         (after.foreign_pins + 1, after.foreign_admin_passwords + 1),
         (status.foreign_pins, status.foreign_admin_passwords)
@@ -179,8 +182,9 @@ async fn interrupt_and_repeat(extra: u64) {
     migration.old.execute(&sql).await;
     let mut child = migration.command(&["run", "--accept=all"]).stdout(Stdio::null()).spawn().unwrap();
     while child.try_wait().unwrap().is_none()
-        && migration.client.migration_status().await.unwrap().tokens == 0
-    {}
+        && migration.client.run(&tessera_client::migration::GetMigrationStatus).await.unwrap().tokens == 0
+    {
+    }
     child.kill().unwrap();
     child.wait().unwrap();
     migration.run();

@@ -76,8 +76,8 @@ impl Request for Bootstrap {
         generate_signing_secret(cx)?;
         put_cluster_secret(cx, KEY_CHECK, KEY_CHECK_TEXT)?;
         if self.is_development {
-            let (kind, addresses) = (Some(ApplicationKind::Linotp), Some("127.0.0.0/8, ::1".to_owned()));
-            SetApplication { name: "linotp".to_owned(), kind, addresses, ..SetApplication::default() }
+            let (kind, address) = (Some(ApplicationKind::Linotp), Some(vec!["127.0.0.0/8, ::1".to_owned()]));
+            SetApplication { name: "linotp".to_owned(), kind, address, ..SetApplication::default() }
                 .decide(cx)?;
         } else {
             SetSelfEnrollment { portal: true, ..SetSelfEnrollment::default() }.decide(cx)?;

@@ -4,135 +4,62 @@
 
 use std::sync::Arc;
 
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::item::{Item, ItemChange, ItemId, Kind};
 use crate::configuration::Configuration;
 use crate::configuration::application::Application;
-use crate::configuration::radius_client::format_network;
 use crate::context::Context;
 use crate::decide::system::applications::{
-    ApplicationWarning, OidcChange, SetApplication, WarningKind, format_last_day, key_id, parse_last_day,
-    parse_methods, status,
+    self, ApplicationWarning, EVERYONE, SetApplication, WarningKind, key_id, status,
 };
 use crate::decision::{Refusal, Stop, required};
-use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key, OidcOptionsV1, SigningAlgorithm};
+use crate::policy::condition::user_list::escape_group;
+use crate::record::{ApplicationKind, Key, OidcOptionsV1};
 
 const KEYS: &str = "keys";
-const FIELDS: [&str; 22] = [
-    "type",
-    "title",
-    "instructions",
-    "enabled",
-    "realm",
-    "groups",
-    "first_factor",
-    "otp_prompt",
-    "methods",
-    "grace_until",
-    "replies",
-    "radius_clients",
-    "addresses",
-    "redirect_uris",
-    "logout_uris",
-    "public",
-    "algorithm",
-    "email_verified",
-    "refresh_tokens",
-    "token_lifetime",
-    "claim_groups",
-    "claim_email",
-];
 
-pub(super) fn describe(Application { record, networks, .. }: &Application) -> Item {
-    let reply = |reply: &GroupReplyV1| {
-        Item::default().with("group", json!(reply.group)).with("attributes", &*reply.attributes).0
-    };
-    let oidc = record.connection.oidc.as_ref();
-    let options = oidc.map(|client| client.options.clone()).unwrap_or_default();
-    Item::default()
-        .with("type", record.kind.name())
-        .with("title", Some(&*record.wording.title).filter(|text| !text.is_empty()))
-        .with("instructions", Some(&*record.wording.instructions).filter(|text| !text.is_empty()))
-        .with("enabled", record.enabled)
-        .with("realm", (!record.is_linotp()).then(|| record.realm.as_str()))
-        .with("groups", json!(record.groups))
-        .with("first_factor", (!record.is_linotp()).then(|| record.first_factor.name()))
-        .with("otp_prompt", record.prompts_for_otp.then_some(true))
-        .with("methods", Value::from_iter(record.methods.iter().flatten().map(|method| method.name())))
-        .with("grace_until", record.grace_until.map(format_last_day))
-        .with("replies", Value::from_iter(record.replies.iter().map(reply)))
-        .with("radius_clients", json!(record.connection.radius_clients))
-        .with("addresses", Value::from_iter(networks.iter().map(format_network)))
-        .with("redirect_uris", oidc.map(|client| json!(client.redirect_uris)))
-        .with("logout_uris", oidc.map(|client| json!(client.logout_uris)))
-        .with("public", oidc.map(|client| client.is_public))
-        .with("algorithm", oidc.map(|client| client.algorithm.name()))
-        .with("email_verified", oidc.map(|client| client.email_verified))
-        .with("refresh_tokens", options.has_refresh_tokens.then_some(true))
-        .with("token_lifetime", options.token_seconds)
+/// The parameters of a call that are not settings, or that belong to a RADIUS client.
+const NOT_IN_FILE: [&str; 7] =
+    ["version", "dry_run", "secret", "certificate", "nas_identifier", "allow_unsigned", "record_accounting"];
+
+pub(super) fn describe(application: &Application) -> Item {
+    let Value::Object(fields) = json!(applications::describe(application)) else { return Item::default() };
+    let settings = fields.into_iter().filter(|(name, _)| !NOT_IN_FILE.contains(&name.as_str()));
+    let item = settings.fold(Item::default(), |item, (name, value)| match name.as_str() {
+        "address" => item.with("addresses", value),
         // An empty list would be left out.
-        .with(
-            "claim_groups",
-            options.claimed_groups.map(|groups| if groups.is_empty() { json!(false) } else { json!(groups) }),
-        )
-        .with("claim_email", options.omits_email.then_some(false))
-        .with(KEYS, Value::from_iter(record.connection.keys.iter().map(key_id)))
-        .with_implied_values()
+        "claim_groups" if value == json!([]) => item.with(&name, false),
+        "claim_groups" if value == json!([EVERYONE]) => item.with(&name, true),
+        _ => item.with(&name, value),
+    });
+    item.with(KEYS, Value::from_iter(application.record.connection.keys.iter().map(key_id)))
 }
 
 pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
-    item.allow_only(&FIELDS)?;
-    let kind = item.parse("type", "radius, pam, api, oidc or linotp", ApplicationKind::find)?;
-    let first_factor = item.parse("first_factor", "password, pin or application", FirstFactor::find)?;
-    let algorithm = item.parse("algorithm", "RS256 or ES256", SigningAlgorithm::find)?;
-    let (realm, is_linotp) = (item.text("realm"), kind == Some(ApplicationKind::Linotp));
-    let request = SetApplication {
-        name: id.name.clone(),
-        kind: Some(kind.ok_or(Refusal::MissingParameter("type"))?),
-        enabled: Some(item.flag("enabled", true)?),
-        realm: Some(if is_linotp { realm } else { required(Some(&realm), "realm")?.to_owned() }),
-        groups: Some(list(item, "groups", "names, or tables with name, resolver and id")?),
-        first_factor: first_factor.or_else(|| (!is_linotp).then(FirstFactor::default)),
-        prompts_for_otp: Some(item.flag("otp_prompt", false)?),
-        title: Some(item.text("title")),
-        instructions: Some(item.text("instructions")),
-        methods: Some(parse_methods(&item.text("methods"))?),
-        grace_until: Some(parse_last_day(&item.text("grace_until"))?),
-        replies: Some(list(item, "replies", "tables with attributes and an optional group")?),
-        radius_clients: Some(list(item, "radius_clients", "names")?),
-        addresses: Some(item.text("addresses")),
-        oidc: OidcChange {
-            redirect_uris: Some(list(item, "redirect_uris", "URLs")?),
-            logout_uris: Some(list(item, "logout_uris", "URLs")?),
-            is_public: Some(item.flag("public", false)?),
-            algorithm: algorithm
-                .or_else(|| (kind == Some(ApplicationKind::Oidc)).then(SigningAlgorithm::default)),
-            email_verified: Some(item.flag("email_verified", false)?),
-            has_refresh_tokens: Some(item.flag("refresh_tokens", false)?),
-            token_seconds: item
-                .parse("token_lifetime", "a number of seconds", |text| text.parse().ok())?
-                .or_else(|| {
-                    (kind == Some(ApplicationKind::Oidc))
-                        .then_some(OidcOptionsV1::DEFAULT_TOKEN_SECONDS.into())
-                }),
-            claims_email: item.has("claim_email").then(|| item.flag("claim_email", false)).transpose()?,
-        },
-        claimed_groups: match item.0.get("claim_groups") {
-            None => None,
-            Some(Value::Bool(claims_all)) => Some((!claims_all).then(Vec::new)),
-            Some(_) => Some(Some(list(item, "claim_groups", "names, or tables with name, resolver and id")?)),
-        },
-        ..SetApplication::default()
-    };
-    request.store(cx)
-}
-
-fn list<T: DeserializeOwned>(item: &Item, field: &str, expected: &str) -> Result<Vec<T>, Refusal> {
-    let Some(value) = item.0.get(field) else { return Ok(Vec::new()) };
-    serde_json::from_value(value.clone())
-        .map_err(|_| Refusal::invalid(field, format!("expected a list of {expected}")))
+    let mut item = item.clone();
+    if let Some(claimed) = item.0.get_mut("claim_groups") {
+        match claimed {
+            Value::Bool(claims_all) => *claimed = json!(Vec::from_iter(claims_all.then_some(EVERYONE))),
+            // In a list, a comma is part of a name.
+            Value::Array(groups) => groups.iter_mut().for_each(|group| {
+                *group = group.as_str().map_or_else(|| group.clone(), |name| escape_group(name).into());
+            }),
+            Value::Null | Value::Number(_) | Value::String(_) | Value::Object(_) => {}
+        }
+    }
+    let defaults = json!({ "enabled": true, "claim_groups": null, "claim_email": null });
+    let mut request: SetApplication = item.to_request(id, &NOT_IN_FILE, &defaults)?;
+    let kind = request.kind.ok_or(Refusal::MissingParameter("type"))?;
+    if kind != ApplicationKind::Linotp {
+        required(request.realm.as_deref(), "realm")?;
+        request.first_factor.get_or_insert_default();
+    }
+    if kind == ApplicationKind::Oidc {
+        request.oidc.algorithm.get_or_insert_default();
+        request.oidc.token_lifetime.get_or_insert(OidcOptionsV1::DEFAULT_TOKEN_SECONDS.into());
+    }
+    applications::store(&request, cx)
 }
 
 /// Removes the key IDs if the item is an application, and returns them.

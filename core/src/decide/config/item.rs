@@ -1,7 +1,9 @@
 //! Items: configuration records in the form that they have in a file.
 
+use crate::operation;
 use std::collections::BTreeMap;
 use std::fmt;
+use tessera_proto::{Operation, ParamType};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -190,7 +192,7 @@ impl Item {
     }
 
     pub(super) fn given(&self, field: &str) -> Option<String> {
-        self.0.get(field).map(parameter_text)
+        self.0.get(field).map(operation::as_text)
     }
 
     pub(super) fn flag(&self, field: &str, default: bool) -> Result<bool, Refusal> {
@@ -207,6 +209,41 @@ impl Item {
         self.given(field).map(|text| parse(&text).ok_or_else(invalid)).transpose()
     }
 
+    /// Reads the item as the request that stores it. A field that the item lacks gets its value from `defaults`, where
+    /// null keeps the stored one, and is otherwise empty or false. The parameters `not_in_file` are not sent.
+    pub(super) fn to_request<O: Operation>(
+        &self,
+        id: &ItemId,
+        not_in_file: &[&str],
+        defaults: &Value,
+    ) -> Result<O, Refusal> {
+        let names = O::description().params.iter().map(|param| param.name);
+        let fields: Vec<_> =
+            names.filter(|name| !["name", "new"].contains(name) && !not_in_file.contains(name)).collect();
+        // Exports and the history call the parameter `address` by its plural.
+        let mut item = self.clone();
+        if fields.contains(&"address")
+            && !item.has("address")
+            && let Some(addresses) = item.0.remove("addresses")
+        {
+            item.0.insert("address".to_owned(), addresses);
+        }
+        item.allow_only(&fields)?;
+        operation::read(|param| {
+            if !fields.contains(&param.name) {
+                return (param.name == "name").then(|| id.name.as_str().into());
+            }
+            let empty = || match param.kind {
+                ParamType::Text | ParamType::Secret => "".into(),
+                ParamType::List => Value::Array(Vec::new()),
+                ParamType::Flag => false.into(),
+                ParamType::Number | ParamType::OneOf(_) | ParamType::File => Value::Null,
+            };
+            let value = item.0.remove(param.name).or_else(|| defaults.get(param.name).cloned());
+            Some(value.unwrap_or_else(empty)).filter(|value| !value.is_null())
+        })
+    }
+
     /// Rejects unknown fields, because ignoring a misspelled condition would widen a policy.
     pub(super) fn allow_only(&self, known: &[&str]) -> Result<(), Refusal> {
         match self.0.keys().find(|field| !known.contains(&field.as_str())) {
@@ -215,17 +252,6 @@ impl Item {
             )),
             None => Ok(()),
         }
-    }
-}
-
-fn parameter_text(value: &Value) -> String {
-    match value {
-        Value::Null => String::new(),
-        Value::Bool(true) => "True".to_owned(),
-        Value::Bool(false) => "False".to_owned(),
-        Value::String(text) => text.clone(),
-        Value::Array(elements) => elements.iter().map(parameter_text).collect::<Vec<_>>().join(", "),
-        Value::Number(_) | Value::Object(_) => value.to_string(),
     }
 }
 

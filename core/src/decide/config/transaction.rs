@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+pub use tessera_proto::ChangeOptions;
 
 use tessera_texts::text;
 
@@ -37,19 +38,6 @@ const SMALL_PLAN_MAX: usize = 100;
 const RESOLVER_LOADS_MAX: usize = 400;
 /// Leaves room for the user lookups of the guards.
 pub(super) const QUESTIONS_MAX: usize = 1024;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ChangeOptions {
-    /// Runs every check and reports the changes, but stores nothing.
-    pub dry_run: bool,
-    /// Skips the checks that protect administrators' access, as in `system/setPolicy`, and lets callers leave
-    /// their application.
-    pub enforce: bool,
-    /// Allows removing realms and resolvers that still have tokens.
-    pub orphan_tokens: bool,
-    /// Fails unless this is the current version, so that a confirmed preview is what gets applied.
-    pub expected_version: Option<u64>,
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeReport {

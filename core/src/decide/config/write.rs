@@ -1,5 +1,6 @@
 //! Writes or removes one item by running the request of its single call.
 
+use serde_json::{Value, json};
 use std::sync::Arc;
 
 use super::application;
@@ -85,7 +86,7 @@ pub(super) fn remove(cx: &mut Context<'_>, id: &ItemId) -> Result<(), Stop> {
         // The lockout check runs once, on the final policies.
         Kind::Policy => DelPolicy { name, enforce: true }.decide(cx).map(drop),
         Kind::RadiusClient => RemoveRadiusClient(id.name.clone()).decide(cx),
-        Kind::Sink => RemoveSink(id.name.as_str().into()).decide(cx),
+        Kind::Sink => RemoveSink { name: id.name.clone() }.decide(cx),
         // Its RADIUS clients are items of their own. What happens to its callers is checked once, at the end.
         Kind::Application => {
             cx.view.delete(id.key());
@@ -256,26 +257,8 @@ fn set_policy(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop
 }
 
 fn set_radius_client(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
-    item.allow_only(&[
-        "addresses",
-        "secret",
-        "certificate",
-        "realm",
-        "allow_unsigned",
-        "nas_identifier",
-        "record_accounting",
-    ])?;
-    let request = SetRadiusClient {
-        name: id.name.clone(),
-        is_new: None,
-        addresses: Some(item.text("addresses")),
-        secret: item.given("secret").filter(|secret| secret != SECRET_MASK).map(SecretText::new),
-        certificate: Some(item.text("certificate")),
-        realm: Some(item.text("realm")),
-        allows_unsigned: Some(item.flag("allow_unsigned", false)?),
-        nas_identifier: Some(item.text("nas_identifier")),
-        records_accounting: Some(item.flag("record_accounting", false)?),
-    };
+    let mut request: SetRadiusClient = item.to_request(id, &[], &Value::Null)?;
+    request.secret.take_if(|secret| secret.expose() == SECRET_MASK);
     // Nobody would ever see a generated secret.
     if request.decide(cx)?.is_some() {
         return Err(secret_required("secret").into());
@@ -290,43 +273,16 @@ fn set_radius_client(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(
 }
 
 fn set_sink(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
-    let options = [
-        "url",
-        "enabled",
-        "types",
-        "realms",
-        "format",
-        "framing",
-        "strict_confirmation",
-        "batch_size",
-        "ca_certificate",
-    ];
-    item.allow_only(&Vec::from_iter(options.into_iter().chain(SinkSecret::ALL.map(SinkSecret::name))))?;
-    let list =
-        |field| item.text(field).split(',').flat_map(str::split_whitespace).map(str::to_owned).collect();
-    let (kept, sent): (Vec<_>, Vec<_>) =
-        SinkSecret::ALL.into_iter().partition(|kind| item.text(kind.name()) == SECRET_MASK);
-    let format = item.parse("format", "json, cef or splunk", SinkFormat::from_name)?;
-    let framing = item.parse("framing", "auto, octet-counting, newline or bsd", SinkFraming::from_name)?;
+    let kept = SinkSecret::ALL.into_iter().filter(|kind| item.text(kind.name()) == SECRET_MASK);
+    let mut sent = item.clone();
+    sent.0.extend(kept.clone().map(|kind| (kind.name().to_owned(), Value::Null)));
     // A file that omits the framing must not switch a sink with a fixed one to `auto`.
     let has_fixed_framing = matches!(cx.view.get(&id.key()), Some(Record::Sink(sink)) if sink.syslog.framing != SinkFraming::Auto);
-    let batch_size = item.parse("batch_size", "a number", |text| text.parse().ok())?;
-    let request = SetSink {
-        name: id.name.clone(),
-        is_new: None,
-        url: Some(item.text("url")),
-        is_enabled: Some(item.flag("enabled", true)?),
-        format: Some(format.unwrap_or(SinkFormat::Json)),
-        framing: framing.or(has_fixed_framing.then_some(SinkFraming::OctetCounting)),
-        is_strict: Some(item.flag("strict_confirmation", false)?),
-        batch_size: Some(batch_size.unwrap_or(DEFAULT_BATCH_SIZE)),
-        types: Some(list("types")),
-        realms: Some(list("realms")),
-        ca_certificate: Some(item.text("ca_certificate")),
-        secrets: sent.into_iter().map(|kind| (kind, SecretText::new(item.text(kind.name())))).collect(),
-    };
+    let framing = has_fixed_framing.then_some(SinkFraming::OctetCounting);
+    let defaults = json!({ "enabled": true, "format": SinkFormat::Json, "framing": framing, "batch_size": DEFAULT_BATCH_SIZE });
+    let request: SetSink = sent.to_request(id, &[], &defaults)?;
     if request.decide(cx)?.is_some() {
         return Err(Refusal::Invalid("a webhook needs its signing 'secret'".into()).into());
     }
-    require_kept(cx, id, kept.into_iter().map(SinkSecret::name))
+    require_kept(cx, id, kept.map(SinkSecret::name))
 }

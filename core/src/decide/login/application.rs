@@ -5,6 +5,7 @@
 //! An application is one configuration record, which the decision reads directly. Challenges, cached logins and stored
 //! replies are bound to it. Its groups are stored by ID, and searched only when a decision needs them.
 
+use crate::configuration::application::can_carry;
 use std::borrow::Cow;
 use std::net::IpAddr;
 
@@ -216,7 +217,7 @@ pub(crate) fn token_objection(
     let is_allowed = application.allows_method(method)
         || (application.allows_method(token.token_type)
             && is_second_factor(method)
-            && record.kind.can_carry(method))
+            && can_carry(record.kind, method))
         || replaced_methods(&token).into_iter().any(|lost| application.allows_method(lost));
     if !is_allowed {
         return Ok(Some(FailureReason::MethodNotAllowed));

@@ -6,7 +6,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
 use crate::algo::foreign_hash::ForeignHash;
-use crate::secret::{SecretText, as_plaintext};
+use crate::secret::SecretText;
 
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -57,7 +57,7 @@ pub enum SourcePin {
     #[default]
     Unset,
     /// A PIN that the old server stores encrypted.
-    Plain(#[serde(with = "as_plaintext")] SecretText),
+    Plain(#[serde(serialize_with = "plain")] SecretText),
     Hashed(ForeignHash),
 }
 

@@ -2,9 +2,10 @@
 
 mod connection;
 pub(crate) mod consistency;
+mod groups;
 mod keys;
 mod oidc;
-mod rules;
+mod settings;
 pub(crate) mod status;
 mod test_login;
 #[cfg(test)]
@@ -12,12 +13,16 @@ mod tests;
 
 use std::sync::Arc;
 
+pub use tessera_proto::{
+    ApplicationGroup, GroupChoice, ListApplications, OidcChange, RemoveApplication, ReplyChoice,
+    SetApplication,
+};
 use tessera_texts::text;
 
 pub use crate::decide::rollout::application_users::Enrollment;
+pub use groups::EVERYONE;
 pub use keys::{AddApplicationKey, AddedKey, RevokeApplicationKey, key_id};
-pub use oidc::OidcChange;
-pub use rules::{GroupChoice, ReplyChoice, format_last_day, parse_last_day, parse_methods};
+pub use settings::{describe, to_reply};
 pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, WarningKind, with_current_names};
 pub use test_login::TestApplication;
 
@@ -31,54 +36,14 @@ use crate::decide::login::dry_run::overview::{Narrowing, narrowing_policies};
 use crate::decide::rights::escalation;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key, Record, TokenType};
+use crate::record::{ApplicationKind, ApplicationV1, Key, Record};
 use crate::secret::SecretText;
-use crate::time::UnixMillis;
 use crate::user::{ApplicationName, PolicyName, RadiusClientName};
 
 /// Bounds the cost of matching a request against every application.
 const APPLICATIONS_MAX: usize = 200;
 /// Callers without a key are listed one by one, and can be a whole fleet.
 pub const LINOTP_NETWORKS_MAX: usize = 1000;
-
-/// Adds or updates an application. Fields that are `None` are left unchanged.
-#[derive(Clone, Debug, Default)]
-pub struct SetApplication {
-    pub name: String,
-    /// If `Some(true)`, the application must not exist yet. If `Some(false)`, it must exist.
-    pub is_new: Option<bool>,
-    /// Fails unless this is the current [`ApplicationEntry::version`].
-    pub expected_version: Option<u64>,
-    pub kind: Option<ApplicationKind>,
-    pub enabled: Option<bool>,
-    pub realm: Option<String>,
-    /// Empty admits everyone in the realm.
-    pub groups: Option<Vec<GroupChoice>>,
-    pub first_factor: Option<FirstFactor>,
-    pub prompts_for_otp: Option<bool>,
-    /// Empty shows users the name.
-    pub title: Option<String>,
-    /// Empty lets the portal describe the factors.
-    pub instructions: Option<String>,
-    /// Empty allows every second factor that the connection can carry.
-    pub methods: Option<Vec<TokenType>>,
-    /// `Some(None)` ends the grace period.
-    pub grace_until: Option<Option<UnixMillis>>,
-    pub replies: Option<Vec<ReplyChoice>>,
-    /// Existing RADIUS clients. A client that is dropped from the list is deleted.
-    pub radius_clients: Option<Vec<RadiusClientName>>,
-    /// Separated by commas or spaces. For RADIUS, this and the next five fields describe the only client.
-    pub addresses: Option<String>,
-    /// The shared secret, or the key of a new application.
-    pub secret: Option<SecretText>,
-    pub certificate: Option<String>,
-    pub nas_identifier: Option<String>,
-    pub allows_unsigned: Option<bool>,
-    pub records_accounting: Option<bool>,
-    pub oidc: OidcChange,
-    /// For OpenID Connect. `Some(None)` claims all of a user's groups.
-    pub claimed_groups: Option<Option<Vec<GroupChoice>>>,
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApplicationEntry {
@@ -131,10 +96,10 @@ impl Request for SetApplication {
     fn decide(&self, cx: &mut Context<'_>) -> Result<SavedApplication, Stop> {
         let name = ApplicationName::from(self.name.trim());
         let before = cx.view.configuration();
-        let stored = self.existing(&before, &name);
+        let stored = existing(self, &before, &name);
         let is_new = stored.is_none();
         cx.note(name.as_str());
-        let mut record = self.updated_record(cx, &name)?;
+        let mut record = updated_record(self, cx, &name)?;
         cx.audit.realm = record.realm.as_str().into();
         if is_new && record.kind == ApplicationKind::Oidc && before.oidc_issuer().is_none() {
             let problem = text!(error_openid_connect_needs_public);
@@ -142,7 +107,7 @@ impl Request for SetApplication {
         }
         // A client that stops being public gets its first key, like a new one.
         let was_public = stored.is_some_and(|stored| stored.record.connection.is_public());
-        let secret = self.connect(cx, &name, &mut record, is_new || was_public)?;
+        let secret = connection::connect(self, cx, &name, &mut record, is_new || was_public)?;
         take_radius_clients(cx, &name, &record);
         // An implied application stays implied for as long as only its RADIUS client changes.
         if before.implied_applications.get(&name).is_none_or(|implied| *implied.record != record) {
@@ -160,58 +125,58 @@ impl Request for SetApplication {
     }
 }
 
-impl SetApplication {
-    /// Writes the application as one step of a larger change, whose result the caller checks. Keys and RADIUS clients
-    /// are left alone.
-    pub(crate) fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let name = ApplicationName::from(self.name.trim());
-        let mut record = self.updated_record(cx, &name)?;
-        self.set_networks(&mut record)?;
-        self.set_radius_clients(&mut record)?;
-        put(cx, &name, record);
-        Ok(())
-    }
+/// Writes the application as one step of a larger change, whose result the caller checks. Keys and RADIUS clients
+/// are left alone.
+pub(crate) fn store(change: &SetApplication, cx: &mut Context<'_>) -> Result<(), Stop> {
+    let name = ApplicationName::from(change.name.trim());
+    let mut record = updated_record(change, cx, &name)?;
+    connection::set_networks(change, &mut record)?;
+    connection::set_radius_clients(change, &mut record)?;
+    put(cx, &name, record);
+    Ok(())
+}
 
-    /// Returns the application of this name. A new one may take the name of an implied application, or of one with
-    /// LinOTP's rules whose only connection are the RADIUS clients that it adopts.
-    fn existing<'c>(
-        &self,
-        configuration: &'c Configuration,
-        name: &ApplicationName,
-    ) -> Option<&'c Arc<Application>> {
-        if !self.is_new.unwrap_or_else(|| self.kind.is_some_and(|kind| kind != ApplicationKind::Linotp)) {
-            return configuration.application(name);
-        }
-        let adopted = self.radius_clients.as_deref().unwrap_or_default();
-        configuration.applications.get(name).filter(|found| {
-            let mut clients = found.record.connection.radius_clients.iter();
-            !(found.record.is_linotp()
-                && found.record.is_radius()
-                && clients.all(|own| adopted.contains(own)))
-        })
+/// Returns the application of this name. A new one may take the name of an implied application, or of one with
+/// LinOTP's rules whose only connection are the RADIUS clients that it adopts.
+fn existing<'c>(
+    change: &SetApplication,
+    configuration: &'c Configuration,
+    name: &ApplicationName,
+) -> Option<&'c Arc<Application>> {
+    if !change.new.unwrap_or_else(|| change.kind.is_some_and(|kind| kind != ApplicationKind::Linotp)) {
+        return configuration.application(name);
     }
+    let adopted = connection::listed_clients(change);
+    configuration.applications.get(name).filter(|found| {
+        let mut clients = found.record.connection.radius_clients.iter();
+        !(found.record.is_linotp() && found.record.is_radius() && clients.all(|own| adopted.contains(own)))
+    })
+}
 
-    /// Returns the record with the requested rules and the stored connection.
-    fn updated_record(&self, cx: &mut Context<'_>, name: &ApplicationName) -> Result<ApplicationV1, Stop> {
-        // The name is also a segment of the page's URL, where `..` would mean something else.
-        if !is_valid_name(name.as_str(), NAME_MAX) || name.as_str().starts_with(['.', '-']) {
-            let problem = text!(error_must_1_name_max, name_max = NAME_MAX);
-            return Err(Refusal::invalid("name", problem).into());
-        }
-        let stored = match (self.existing(&cx.view.configuration(), name).cloned(), self.is_new) {
-            (Some(_), Some(true)) => {
-                return Err(conflict("name", text!(error_application_name_already_exists, name)).into());
-            }
-            (None, Some(false)) => return Err(not_found(name.as_str()).into()),
-            (found, _) => found,
-        };
-        if self.expected_version.is_some_and(|expected| expected != version(cx, name)) {
-            return Err(Refusal::Conflict(text!(error_application_name_changed_since, name)).into());
-        }
-        let mut record = self.apply_rules(cx, stored.as_ref().map(|stored| &*stored.record))?;
-        self.oidc.apply(cx, &mut record)?;
-        Ok(record)
+/// Returns the record with the requested rules and the stored connection.
+fn updated_record(
+    change: &SetApplication,
+    cx: &mut Context<'_>,
+    name: &ApplicationName,
+) -> Result<ApplicationV1, Stop> {
+    // The name is also a segment of the page's URL, where `..` would mean something else.
+    if !is_valid_name(name.as_str(), NAME_MAX) || name.as_str().starts_with(['.', '-']) {
+        let problem = text!(error_must_1_name_max, name_max = NAME_MAX);
+        return Err(Refusal::invalid("name", problem).into());
     }
+    let stored = match (existing(change, &cx.view.configuration(), name).cloned(), change.new) {
+        (Some(_), Some(true)) => {
+            return Err(conflict("name", text!(error_application_name_already_exists, name)).into());
+        }
+        (None, Some(false)) => return Err(not_found(name.as_str()).into()),
+        (found, _) => found,
+    };
+    if change.version.is_some_and(|expected| expected != version(cx, name)) {
+        return Err(Refusal::Conflict(text!(error_application_name_changed_since, name)).into());
+    }
+    let mut record = settings::apply(change, cx, stored.as_ref().map(|stored| &*stored.record))?;
+    oidc::apply(&change.oidc, cx, &mut record)?;
+    Ok(record)
 }
 
 pub(crate) fn find_application(
@@ -258,12 +223,6 @@ fn check_change(cx: &mut Context<'_>) -> Result<Configuration, Stop> {
     Ok(after)
 }
 
-/// Removes an application with its keys and RADIUS clients.
-#[derive(Clone, Debug, Default)]
-pub struct RemoveApplication {
-    pub name: String,
-}
-
 impl Request for RemoveApplication {
     /// The deleted RADIUS clients.
     type Reply = Vec<RadiusClientName>;
@@ -283,12 +242,7 @@ impl Request for RemoveApplication {
     }
 }
 
-/// Lists all applications, or the named one, without asking a directory.
-#[derive(Clone, Debug, Default)]
-pub struct ListApplications {
-    pub name: Option<String>,
-}
-
+/// Asks no directory.
 impl Request for ListApplications {
     type Reply = Vec<ApplicationEntry>;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);

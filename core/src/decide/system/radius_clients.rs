@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
+pub use tessera_proto::{ListRadiusClients, RadiusDevice, SetRadiusClient};
 use tessera_texts::{Text, text};
 
 use crate::algo::radius::nas_identifier::{NasKey, is_valid_nas_identifier};
@@ -28,30 +29,14 @@ const SECRET_BYTES: std::ops::RangeInclusive<usize> = 16..=128;
 /// Length of a generated secret. Some devices accept at most 31 characters.
 const GENERATED_SECRET_LENGTH: u32 = 28;
 
-/// Adds or updates a RADIUS client. Fields that are `None` are left unchanged.
-#[derive(Clone, Debug, Default)]
-pub struct SetRadiusClient {
-    pub name: String,
-    /// If `Some(true)`, the client must not exist yet. If `Some(false)`, it must exist.
-    pub is_new: Option<bool>,
-    /// Addresses and networks, separated by commas or spaces.
-    pub addresses: Option<String>,
-    /// The shared secret. Generated if the client has neither a secret nor a certificate.
-    pub secret: Option<SecretText>,
-    /// The host name in the client's certificate. Empty for a UDP client.
-    pub certificate: Option<String>,
-    /// The realm of the client's users, or empty for none.
-    pub realm: Option<String>,
-    /// Whether the client's requests may lack a Message-Authenticator.
-    pub allows_unsigned: Option<bool>,
-    /// The NAS-Identifier that the client's requests must have, or empty for any.
-    pub nas_identifier: Option<String>,
-    pub records_accounting: Option<bool>,
-}
-
 pub(super) fn is_valid_name(text: &str, max_len: usize) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     (1..=max_len).contains(&text.len()) && text.bytes().all(is_plain)
+}
+
+/// A form sends an empty secret for none.
+pub(super) fn given_secret(secret: Option<&SecretText>) -> Option<&SecretText> {
+    secret.filter(|secret| !secret.is_empty())
 }
 
 pub(super) fn conflict(parameter: &str, problem: Text) -> Refusal {
@@ -73,21 +58,21 @@ impl Request for SetRadiusClient {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let name = RadiusClientName::from(self.name.trim());
         let configuration = cx.view.configuration();
-        let stored = self.existing_client(&configuration, &name)?;
+        let stored = existing_client(self, &configuration, &name)?;
         let existing = stored.map(|client| &*client.record);
-        let networks = match (&self.addresses, existing) {
+        let networks = match (&self.address, existing) {
             (None, Some(existing)) => existing.networks.clone(),
-            (text, _) => parse_networks(text.as_deref().unwrap_or_default(), NETWORKS_MAX)?,
+            (list, _) => parse_networks(&list.as_deref().unwrap_or_default().join(","), NETWORKS_MAX)?,
         };
         let realm = match self.realm.as_deref().map(|name| configuration.canonical_realm(name)) {
             None => existing.and_then(|existing| existing.realm.clone()),
             Some(realm) if realm.as_str().is_empty() => None,
             Some(realm) => Some(known_realm(&configuration, realm)?),
         };
-        let (credential, generated) = self.credential(cx, &name, existing)?;
+        let (credential, generated) = credential(self, cx, &name, existing)?;
         let allows_unsigned =
-            self.allows_unsigned.unwrap_or(existing.is_some_and(|existing| existing.allows_unsigned));
-        let options = self.options(stored.map(|client| client.options.clone()).unwrap_or_default())?;
+            self.device.allow_unsigned.unwrap_or(existing.is_some_and(|existing| existing.allows_unsigned));
+        let options = options(self, stored.map(|client| client.options.clone()).unwrap_or_default())?;
         let new = RadiusClientEntry::new(
             name,
             Arc::new(RadiusClientV1 { networks, credential, realm, allows_unsigned }),
@@ -117,76 +102,73 @@ impl Request for SetRadiusClient {
     }
 }
 
-impl SetRadiusClient {
-    /// Checks that a client with this name may be created or updated, and returns the existing client, if any.
-    fn existing_client<'c>(
-        &self,
-        configuration: &'c Configuration,
-        name: &RadiusClientName,
-    ) -> Result<Option<&'c RadiusClientEntry>, Refusal> {
-        if !is_valid_name(name.as_str(), NAME_MAX) {
-            let problem = text!(error_must_1_name_max_letters, name_max = NAME_MAX);
-            return Err(Refusal::invalid("name", problem));
-        }
-        match (find_radius_client(configuration, name.as_str()), self.is_new) {
-            (Ok(_), Some(true)) => Err(conflict("name", text!(error_radius_client_name_already, name))),
-            (Ok(existing), _) => Ok(Some(existing)),
-            (Err(unknown), Some(false)) => Err(unknown),
-            (Err(_), _) if configuration.radius_clients.len() < CLIENTS_MAX => Ok(None),
-            (Err(_), _) => {
-                Err(Refusal::Conflict(text!(error_at_most_clients_max, clients_max = CLIENTS_MAX)))
-            }
-        }
+/// Checks that a client with this name may be created or updated, and returns the existing client, if any.
+fn existing_client<'c>(
+    change: &SetRadiusClient,
+    configuration: &'c Configuration,
+    name: &RadiusClientName,
+) -> Result<Option<&'c RadiusClientEntry>, Refusal> {
+    if !is_valid_name(name.as_str(), NAME_MAX) {
+        let problem = text!(error_must_1_name_max_letters, name_max = NAME_MAX);
+        return Err(Refusal::invalid("name", problem));
     }
+    match (find_radius_client(configuration, name.as_str()), change.new) {
+        (Ok(_), Some(true)) => Err(conflict("name", text!(error_radius_client_name_already, name))),
+        (Ok(existing), _) => Ok(Some(existing)),
+        (Err(unknown), Some(false)) => Err(unknown),
+        (Err(_), _) if configuration.radius_clients.len() < CLIENTS_MAX => Ok(None),
+        (Err(_), _) => Err(Refusal::Conflict(text!(error_at_most_clients_max, clients_max = CLIENTS_MAX))),
+    }
+}
 
-    /// Returns the stored options with the requested changes.
-    fn options(&self, stored: RadiusOptionsV1) -> Result<RadiusOptionsV1, Refusal> {
-        let nas_identifier = match self.nas_identifier.as_deref().map(str::trim) {
-            None => stored.nas_identifier,
-            Some("") => None,
-            Some(identifier) if is_valid_nas_identifier(identifier) => Some(identifier.into()),
-            Some(_) => {
-                return Err(Refusal::invalid("nas_identifier", text!(error_must_one_line_at_most_253)));
-            }
-        };
-        let records_accounting = self.records_accounting.unwrap_or(stored.records_accounting);
-        Ok(RadiusOptionsV1 { nas_identifier, records_accounting })
-    }
-
-    /// Returns the credential to store, and the secret if it was generated.
-    fn credential(
-        &self,
-        cx: &mut Context<'_>,
-        name: &RadiusClientName,
-        existing: Option<&RadiusClientV1>,
-    ) -> Result<(RadiusCredential, Option<SecretText>), Stop> {
-        let existing = existing.map(|existing| &existing.credential);
-        let secret = match (&self.secret, self.certificate.as_deref().map(str::trim), existing) {
-            (None, None, Some(kept)) | (None, Some(""), Some(kept @ RadiusCredential::Secret(_))) => {
-                return Ok((kept.clone(), None));
-            }
-            (None, None | Some(""), _) => {
-                random::generate(&mut cx.random, GENERATED_SECRET_LENGTH, &random::alphabet(""))
-            }
-            (Some(given), None | Some(""), _) => given.clone(),
-            (Some(_), Some(_), _) => {
-                return Err(Refusal::invalid("secret", text!(error_cannot_combined_with_certificate)).into());
-            }
-            (None, Some(host), _) if is_valid_name(host, HOST_NAME_MAX) => {
-                return Ok((RadiusCredential::Certificate(host.to_lowercase().into()), None));
-            }
-            (None, Some(_), _) => {
-                return Err(Refusal::invalid("certificate", text!(error_must_host_name)).into());
-            }
-        };
-        let bytes = secret.expose().as_bytes();
-        if !SECRET_BYTES.contains(&bytes.len()) {
-            let (min, max) = SECRET_BYTES.into_inner();
-            return Err(Refusal::invalid("secret", text!(error_must_min_max_characters, min, max)).into());
+/// Returns the stored options with the requested changes.
+fn options(change: &SetRadiusClient, stored: RadiusOptionsV1) -> Result<RadiusOptionsV1, Refusal> {
+    let nas_identifier = match change.device.nas_identifier.as_deref().map(str::trim) {
+        None => stored.nas_identifier,
+        Some("") => None,
+        Some(identifier) if is_valid_nas_identifier(identifier) => Some(identifier.into()),
+        Some(_) => {
+            return Err(Refusal::invalid("nas_identifier", text!(error_must_one_line_at_most_253)));
         }
-        let sealed = cx.facts.keyring.seal(Purpose::RadiusClient, name.as_str(), bytes, cx.random.bytes())?;
-        Ok((RadiusCredential::Secret(sealed), self.secret.is_none().then_some(secret)))
+    };
+    let records_accounting = change.device.record_accounting.unwrap_or(stored.records_accounting);
+    Ok(RadiusOptionsV1 { nas_identifier, records_accounting })
+}
+
+/// Returns the credential to store, and the secret if it was generated.
+fn credential(
+    change: &SetRadiusClient,
+    cx: &mut Context<'_>,
+    name: &RadiusClientName,
+    existing: Option<&RadiusClientV1>,
+) -> Result<(RadiusCredential, Option<SecretText>), Stop> {
+    let existing = existing.map(|existing| &existing.credential);
+    let given = given_secret(change.secret.as_ref());
+    let secret = match (given, change.device.certificate.as_deref().map(str::trim), existing) {
+        (None, None, Some(kept)) | (None, Some(""), Some(kept @ RadiusCredential::Secret(_))) => {
+            return Ok((kept.clone(), None));
+        }
+        (None, None | Some(""), _) => {
+            random::generate(&mut cx.random, GENERATED_SECRET_LENGTH, &random::alphabet(""))
+        }
+        (Some(given), None | Some(""), _) => given.clone(),
+        (Some(_), Some(_), _) => {
+            return Err(Refusal::invalid("secret", text!(error_cannot_combined_with_certificate)).into());
+        }
+        (None, Some(host), _) if is_valid_name(host, HOST_NAME_MAX) => {
+            return Ok((RadiusCredential::Certificate(host.to_lowercase().into()), None));
+        }
+        (None, Some(_), _) => {
+            return Err(Refusal::invalid("certificate", text!(error_must_host_name)).into());
+        }
+    };
+    let bytes = secret.expose().as_bytes();
+    if !SECRET_BYTES.contains(&bytes.len()) {
+        let (min, max) = SECRET_BYTES.into_inner();
+        return Err(Refusal::invalid("secret", text!(error_must_min_max_characters, min, max)).into());
     }
+    let sealed = cx.facts.keyring.seal(Purpose::RadiusClient, name.as_str(), bytes, cx.random.bytes())?;
+    Ok((RadiusCredential::Secret(sealed), given.is_none().then_some(secret)))
 }
 
 pub(super) fn parse_networks(text: &str, max: usize) -> Result<Vec<Box<str>>, Refusal> {
@@ -204,9 +186,6 @@ pub(super) fn parse_networks(text: &str, max: usize) -> Result<Vec<Box<str>>, Re
     };
     words.into_iter().map(read).collect()
 }
-
-#[derive(Clone, Copy, Debug)]
-pub struct ListRadiusClients;
 
 impl Request for ListRadiusClients {
     type Reply = Vec<RadiusClientEntry>;

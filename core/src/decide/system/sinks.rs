@@ -5,9 +5,10 @@ mod save;
 
 use std::sync::Arc;
 
+pub use tessera_proto::{ListSinks, RemoveSink, SetSink, TestSink};
 use tessera_texts::text;
 
-pub use self::save::{DEFAULT_BATCH_SIZE, SetSink};
+pub use self::save::DEFAULT_BATCH_SIZE;
 use crate::audit::event::destination::Destination;
 use crate::context::{Context, Request};
 use crate::decide::rights::require_sink_rights;
@@ -29,9 +30,6 @@ pub struct SinkStatus {
     pub framing_in_use: Option<SinkFraming>,
 }
 
-#[derive(Clone, Copy, Debug)]
-pub struct ListSinks;
-
 impl Request for ListSinks {
     type Reply = Vec<SinkStatus>;
     const NEEDS_READ_BARRIER: bool = true;
@@ -52,30 +50,24 @@ impl Request for ListSinks {
     }
 }
 
-#[derive(Clone, Debug)]
-pub struct RemoveSink(pub SinkName);
-
 impl Request for RemoveSink {
     type Reply = ();
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        access(cx, &self.0)?;
-        cx.view.delete(Key::Sink(self.0.clone()));
+        access(cx, &self.name.as_str().into())?;
+        cx.view.delete(Key::Sink(self.name.as_str().into()));
         Ok(())
     }
 }
 
 /// Authorizes and audits a test. The node then sends a test event to the returned sink.
-#[derive(Clone, Debug)]
-pub struct TestSink(pub SinkName);
-
 impl Request for TestSink {
     type Reply = Arc<SinkV1>;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        access(cx, &self.0)
+        access(cx, &self.name.as_str().into())
     }
 }
 

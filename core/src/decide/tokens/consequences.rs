@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::lost_device::is_lost;
-use super::pending::{is_pending, open_invitation};
+use super::pending::open_invitation;
 use crate::context::{Context, Request};
 use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::rights::granted_realms;

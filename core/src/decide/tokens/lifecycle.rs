@@ -14,7 +14,6 @@ use super::enrollment_policies::{
     stored_pin,
 };
 use super::lost_device::is_lost;
-use super::pending::is_pending;
 use super::revocation::user::revoke_access;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::undo_journal;

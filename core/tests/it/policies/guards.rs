@@ -76,7 +76,7 @@ fn site() -> Site {
     for (name, address) in [("vpn", "192.0.2.1"), ("wlan", "192.0.2.2")] {
         let client = SetRadiusClient {
             name: name.to_owned(),
-            addresses: Some(address.to_owned()),
+            address: Some(vec![address.to_owned()]),
             ..SetRadiusClient::default()
         };
         site.state.run(&client).unwrap();

@@ -1,6 +1,7 @@
 //! RADIUS clients, reply attributes and `auth_cache`.
 
 use std::sync::Arc;
+use tessera_core::decide::system::radius_clients::RadiusDevice;
 
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::login::radius::{RadiusAnswer, RadiusLogin};
@@ -17,7 +18,7 @@ use crate::tokens::some_string;
 fn vpn_client_request() -> SetRadiusClient {
     SetRadiusClient {
         name: "vpn".to_owned(),
-        addresses: Some("192.0.2.9/24".to_owned()),
+        address: Some(vec!["192.0.2.9/24".to_owned()]),
         ..SetRadiusClient::default()
     }
 }
@@ -60,7 +61,7 @@ impl Site {
 cases! {
     update_keeps_unspecified_fields(site) {
         let secret = site.state.run(&vpn_client_request()).unwrap().unwrap();
-        let change = SetRadiusClient { addresses: None, realm: Some("R2".to_owned()), ..vpn_client_request() };
+        let change = SetRadiusClient { address: None, realm: Some("R2".to_owned()), ..vpn_client_request() };
         assert_eq!(site.state.run(&change), Ok(None));
         let stored = Configuration::load(&site.state).radius_clients.remove(0);
         assert_eq!(stored.addresses(), ["192.0.2.0/24"]);
@@ -70,12 +71,12 @@ cases! {
     }
 
     clients_at_one_address_need_different_nas_identifiers(site) {
-        let named = |name: &str, identifier| SetRadiusClient { name: name.to_owned(), nas_identifier: some_string(identifier), ..vpn_client_request() };
+        let named = |name: &str, identifier| SetRadiusClient { name: name.to_owned(), device: RadiusDevice { nas_identifier: some_string(identifier), ..RadiusDevice::default() }, ..vpn_client_request() };
         site.with_vpn().state.run(&named("admin", "Console")).unwrap();
         for request in [named("third", "console "), named("admin", ""), named("third", "a*"), named("third", "a\nb")] {
             assert!(site.state.run(&request).is_err(), "{request:?}");
         }
-        site.state.run(&SetRadiusClient { name: "admin".to_owned(), records_accounting: Some(true), ..vpn_client_request() }).unwrap();
+        site.state.run(&SetRadiusClient { name: "admin".to_owned(), device: RadiusDevice { record_accounting: Some(true), ..RadiusDevice::default() }, ..vpn_client_request() }).unwrap();
         let key = Key::RadiusClient("admin".into());
         let record = site.state.record(&key).unwrap().record;
         let resealed = record.reseal(&key, &mut |_, _, sealed| Ok::<_, ()>(Some(sealed.clone())));
@@ -168,15 +169,15 @@ cases! {
 
     invalid_clients_are_rejected_with_a_reason(site) {
         for (request, told) in [
-            (SetRadiusClient { is_new: Some(true), ..vpn_client_request() }, "vpn already"),
-            (SetRadiusClient { name: "two".to_owned(), is_new: Some(false), ..vpn_client_request() }, "client two not found"),
+            (SetRadiusClient { new: Some(true), ..vpn_client_request() }, "vpn already"),
+            (SetRadiusClient { name: "two".to_owned(), new: Some(false), ..vpn_client_request() }, "client two not found"),
             (SetRadiusClient { name: "two".to_owned(), ..vpn_client_request() }, "already used by RADIUS client vpn"),
             (SetRadiusClient { name: "a b".to_owned(), ..vpn_client_request() }, "letters, digits"),
-            (SetRadiusClient { addresses: some_string("::1; vpn.example"), ..vpn_client_request() }, "'vpn.example' is neither"),
-            (SetRadiusClient { addresses: some_string(" "), ..vpn_client_request() }, "1 to 32"),
+            (SetRadiusClient { address: Some(vec!["::1; vpn.example".into()]), ..vpn_client_request() }, "'vpn.example' is neither"),
+            (SetRadiusClient { address: Some(vec![" ".into()]), ..vpn_client_request() }, "1 to 32"),
             (SetRadiusClient { realm: some_string("none"), ..vpn_client_request() }, "unknown realm 'none'"),
             (SetRadiusClient { secret: Some("testing123".into()), ..vpn_client_request() }, "16 to 128"),
-            (SetRadiusClient { certificate: some_string("CN=vpn"), ..vpn_client_request() }, "a host name"),
+            (SetRadiusClient { device: RadiusDevice { certificate: some_string("CN=vpn"), ..RadiusDevice::default() }, ..vpn_client_request() }, "a host name"),
         ] {
             let refusal = site.with_vpn().state.run(&request).unwrap_err().to_string();
             assert!(refusal.contains(told), "{refusal}");

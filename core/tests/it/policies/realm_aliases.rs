@@ -125,7 +125,7 @@ cases! {
     radius_client_accepts_its_own_realm_and_no_other(site) {
         site.with_aliases().enroll("M1", "1234", "max", "lab");
         site.state.set("DefaultRealm", "r2");
-        let client = SetRadiusClient { name: "vpn".to_owned(), addresses: some_string("192.0.2.9"), realm: some_string("corp"), ..SetRadiusClient::default() };
+        let client = SetRadiusClient { name: "vpn".to_owned(), address: Some(vec!["192.0.2.9".into()]), realm: some_string("corp"), ..SetRadiusClient::default() };
         site.state.run(&client).unwrap();
         let mut accepts = |user: &str, counter| {
             let password = Some(pin_and_otp(counter).as_str().into());

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use tessera_core::record::{
-    ApplicationV2, ApplicationV3, AuthorizationV1, GroupV1, OidcClientV1, OidcOptionsV1, OidcSessionV1,
-    OidcSubjectV1, ProofV1, ProvenFactor, Record, RefreshGrantV1, RotationV1, ScopesV1, SigningAlgorithm,
-    SigningKeyV1, SubjectHolder, TokenType, WordingV1,
+    ApplicationOption, ApplicationV2, ApplicationV3, AuthorizationV1, GroupV1, OidcClientV1, OidcOptionsV1,
+    OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor, Record, RefreshGrantV1, RotationV1, ScopesV1,
+    SigningAlgorithm, SigningKeyV1, SubjectHolder, TokenType,
 };
 use tessera_core::time::UnixMillis;
 
@@ -123,6 +123,6 @@ fn choices() {
 
 pub(super) fn with_wording(application: Record) -> Record {
     let Record::ApplicationV2(base) = with_options(application) else { panic!("not the long encoding") };
-    let wording = WordingV1 { title: "a".into(), instructions: "b".into() };
-    Record::ApplicationV3(Arc::new(ApplicationV3 { base: Arc::unwrap_or_clone(base), wording }))
+    let options = vec![ApplicationOption::Title("a".into()), ApplicationOption::Instructions("b".into())];
+    Record::ApplicationV3(Arc::new(ApplicationV3 { base: Arc::unwrap_or_clone(base), options }))
 }

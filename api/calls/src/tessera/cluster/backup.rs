@@ -5,14 +5,15 @@
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
+use tessera_proto as proto;
 
 use bytes::Bytes;
 use http::HeaderValue;
 use hyper::body::{Body as HttpBody, Frame};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, value};
+use tessera_api_http::endpoint_doc::{Content, Doc};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
+use tessera_api_http::reply::Reply;
 use tessera_core::decide::cluster::backup_audit::ConfirmBackup;
 use tessera_node::backup::{BackupStream, StartBackupError};
 
@@ -34,12 +35,9 @@ pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {
     }
 }
 
-pub(crate) const MARK_VERIFIED_DOC: Doc =
-    Doc::new("Records that a backup has just been stored and verified.", &[value::<bool>()]);
-
-pub(crate) async fn mark_verified(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn mark_verified(call: Call, _: proto::ConfirmBackup) -> Result<bool, Failure> {
     call.run(ConfirmBackup).await?;
-    Ok(reply::value(true))
+    Ok(true)
 }
 
 struct BackupBody(BackupStream);

@@ -3,34 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::cluster::{known_keys, rotate_key};
 use tessera_core::secret::KeyId;
 use tessera_node::KeyStatus;
 use tessera_proto as proto;
 
-pub(crate) const STATUS: Doc =
-    Doc::new("Lists the cluster keys and their usage.", &[value::<proto::KeyStatus>()]);
-
-pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::value(render(&call.shared.node.key_status().await?)))
+pub(crate) async fn status(call: Call, _: proto::GetKeyStatus) -> Result<proto::KeyStatus, Failure> {
+    Ok(render(&call.shared.node.key_status().await?))
 }
-
-pub(crate) const ROTATE: Doc = Doc::new("Rotates to a new cluster key.", &[value::<Members<u32>>()])
-    .with_params(&[&[optional("key", Number, "key ID; defaults to this node's newest key")]])
-    .notes(
-        "All members must be reachable and have the key. Poll `/cluster/keys` until `stale`, the number \
-         of secrets under other keys, is 0. The call is safe to repeat.",
-    );
 
 /// Switches to a key that all nodes hold. The leader then re-encrypts existing secrets; [`status`] shows the progress.
 /// Idempotent.
-pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
-    let (from, to) = rotate_key(&call).await?;
-    let members = [("from".to_owned(), from.0), ("to".to_owned(), to.0)];
-    Ok(reply::value(Members(members.into())))
+pub(crate) async fn rotate(call: Call, request: proto::RotateKey) -> Result<proto::KeySwitch, Failure> {
+    let (from, to) = rotate_key(&call, request.key).await?;
+    Ok(proto::KeySwitch { from: from.0, to: to.0 })
 }
 
 fn render(status: &KeyStatus) -> proto::KeyStatus {

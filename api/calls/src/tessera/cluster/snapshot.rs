@@ -1,20 +1,16 @@
 //! `POST /cluster/snapshot`: triggers a snapshot on one member or on all of them.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::cluster::node_registry::AuditClusterCommand;
 use tessera_proto as proto;
 
-pub(crate) const SNAPSHOT: Doc =
-    Doc::new("Triggers a snapshot on cluster members.", &[value::<Vec<proto::SnapshotBegun>>()])
-        .with_params(&[&[optional("node", Number, "node ID; all nodes if omitted")]])
-        .notes("Returns once the snapshots have started. The call is safe to repeat.");
-
-pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn snapshot(
+    call: Call,
+    request: proto::TakeSnapshot,
+) -> Result<Vec<proto::SnapshotBegun>, Failure> {
     let store = call.shared.node.store();
-    let nodes: Vec<u64> = match call.params.number("node")? {
+    let nodes: Vec<u64> = match request.node {
         Some(node) => vec![node],
         None => store.status().members.into_keys().collect(),
     };
@@ -24,5 +20,5 @@ pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
         let problem = store.trigger_snapshot_on(node).await.err().map(|error| error.to_string());
         started.push(proto::SnapshotBegun { node, problem });
     }
-    Ok(reply::value(started))
+    Ok(started)
 }

@@ -1,20 +1,18 @@
 //! `GET /migration/status` and `GET /migration/changes`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::migration::fields::Field;
 use tessera_core::decide::migration::progress::{GetStatus, ListChanges, PAGE_LEN, TokenChange};
 use tessera_core::record::TokenType;
 use tessera_proto::migration as proto;
 
-pub(crate) const STATUS: Doc =
-    Doc::new("Returns the progress of a migration.", &[value::<proto::MigrationStatus>()]).listing();
-
-pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn status(
+    call: Call,
+    _: proto::GetMigrationStatus,
+) -> Result<proto::MigrationStatus, Failure> {
     let status = call.run(GetStatus).await?;
-    Ok(reply::value(proto::MigrationStatus {
+    Ok(proto::MigrationStatus {
         tokens: status.tokens,
         foreign_pins: status.foreign_pins,
         foreign_admin_passwords: status.foreign_admin_passwords,
@@ -24,7 +22,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
         users: status.users,
         unmatched_users: status.unmatched_users,
         unmatched_examples: status.unmatched_examples,
-    }))
+    })
 }
 
 fn token_change(change: TokenChange) -> proto::TokenChange {
@@ -46,15 +44,12 @@ fn token_change(change: TokenChange) -> proto::TokenChange {
     }
 }
 
-pub(crate) const CHANGES: Doc =
-    Doc::new("Lists token counters and the changes since the migration.", &[value::<proto::TokenChanges>()])
-        .with_params(&[&[optional("after", Text, "the `next` value of the previous page")]])
-        .listing()
-        .notes("A page has 1,000 tokens. Unused TANs are listed as their salts.");
-
-pub(crate) async fn changes(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn changes(
+    call: Call,
+    request: proto::ListMigrationChanges,
+) -> Result<proto::TokenChanges, Failure> {
     let changes =
-        call.run(ListChanges { after: call.params.text("after").unwrap_or_default().into() }).await?;
+        call.run(ListChanges { after: request.after.as_deref().unwrap_or_default().into() }).await?;
     let next = changes.last().filter(|_| changes.len() == PAGE_LEN).map(|last| last.serial.to_string());
-    Ok(reply::value(proto::TokenChanges { tokens: changes.into_iter().map(token_change).collect(), next }))
+    Ok(proto::TokenChanges { tokens: changes.into_iter().map(token_change).collect(), next })
 }

@@ -2,7 +2,6 @@
 
 use maud::{Html, html};
 use tessera_api_http::params::Params;
-use tessera_api_ops::role_params::holder;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::roles::{HolderParams, RoleEntry, RoleParams};
 use tessera_core::decision::Refusal;
@@ -33,7 +32,12 @@ impl RoleForm {
         let resolvers = configuration.resolvers.keys().map(ToString::to_string);
         Self {
             groups: GroupPicker::default(),
-            holder: holder(params),
+            holder: HolderParams {
+                username: params.get_owned("username"),
+                group: params.get_owned("group"),
+                resolver: params.get_owned("resolver"),
+                api_key: params.get_owned("api_key"),
+            },
             role: Role::ASSIGNABLE.into_iter().find(|role| params.text("role") == Some(role.name())),
             realms: params.list("realms"),
             available_realms: realms.filter(|name| name != ADMIN_REALM).collect(),

@@ -4,7 +4,6 @@ use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::radius_clients::read;
 use tessera_core::configuration::Configuration;
 use tessera_core::configuration::application::Application;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
@@ -68,11 +67,11 @@ pub(super) async fn page(
 
 /// Returns the secret if it was generated.
 async fn save(call: &mut Call, editor: &Editor, is_new: bool) -> Result<Option<SecretText>, Failure> {
-    let form = read(&mut call.params)?;
+    let form: SetRadiusClient = call.params.parse()?;
     // Trim the secret, because a password field hides any whitespace that was pasted along with it.
     let secret = form.secret.as_ref().map(|secret| secret.expose().trim().into());
     let records = vec![Key::RadiusClient(form.name.trim().into())];
-    let request = SetRadiusClient { is_new: Some(is_new), secret, ..form };
+    let request = SetRadiusClient { new: Some(is_new), secret, ..form };
     let mut submission = editor.submission(request, records, is_new);
     submission.generated_secret = Option::clone;
     Ok(call.run_as_action("system/setRadiusClient", submission).await?.secret)

@@ -32,8 +32,13 @@ pub(super) async fn page(
         record.connection.radius_clients.first().filter(|_| record.is_linotp() && record.is_radius());
     let (mut result, mut problem) = (None, None);
     if call.params.has("action") {
-        let tested =
-            if client.is_some() { radius_clients::run_test(call).await } else { run_test(call).await };
+        let tested = if client.is_some() {
+            let sent = call.params.parse()?;
+            radius_clients::run_test(call, sent).await
+        } else {
+            let sent = call.params.parse()?;
+            run_test(call, sent).await
+        };
         match tested {
             Ok(reply) => result = Some(reply),
             Err(failure) => {

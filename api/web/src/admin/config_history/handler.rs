@@ -3,7 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::config_params::{audit_action, change_options, rollback_target};
+use tessera_api_ops::config_params::{audit_action, rollback_target};
 use tessera_api_ops::impact;
 use tessera_core::decide::config::{ChangeOptions, DiffConfig, ListConfigHistory, RollbackConfig};
 use tessera_texts::msg;
@@ -38,9 +38,10 @@ pub(crate) async fn diff(call: Call) -> Result<Reply, Failure> {
 }
 
 /// Shows a preview, whose form then confirms the rollback with the version that the preview was based on.
-pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn rollback(mut call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;
-    let (target, options) = (rollback_target(&call.params)?, change_options(&call.params)?);
+    let sent: tessera_proto::RollbackConfig = call.params.parse()?;
+    let (target, options) = (rollback_target(&sent)?, sent.options);
     let options = ChangeOptions { dry_run: options.expected_version.is_none(), ..options };
     let action = audit_action("config/rollback", options);
     let request = RollbackConfig { target, options };

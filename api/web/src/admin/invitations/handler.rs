@@ -80,11 +80,13 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 /// `ANY /manage/invitations/new`.
-pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn new(mut call: Call) -> Result<Reply, Failure> {
     call.extend_timeout(LISTING_TIMEOUT);
     let mut problem = None;
+    let sent = call.params.parse();
+    let options = sent.as_ref().map(invitations::options).unwrap_or_default();
     if call.params.has("action") {
-        match invitations::start(&call).await {
+        match async { invitations::start(&call, &sent?).await }.await {
             Ok(job) => return Ok(see_other(&job_url(job.id))),
             Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal))
                 if !matches!(refusal, Refusal::NotAllowed(_)) =>
@@ -98,7 +100,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     let configuration = call.shared.node.configuration();
     let realms: Vec<&RealmName> =
         ctx.realms().filter(|realm| !permitted_types(&ctx, realm).is_empty()).collect();
-    let mut filter = user_status::read_filter(&call.params);
+    let mut filter = user_status::all_users(&call.params.parse()?).filter;
     let realm = if filter.realm.is_empty() {
         first_realm(&call, &filter, &realms).await
     } else {
@@ -122,7 +124,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         realms: &realms,
         recipients: &recipients,
         methods: &methods,
-        options: invitations::read_options(&call.params).unwrap_or_default(),
+        options,
         has_email_provider: !configuration.providers_of(Channel::Email).names.is_empty(),
         has_linotp_callers: configuration.has_linotp_callers(),
         problem: problem.as_deref(),

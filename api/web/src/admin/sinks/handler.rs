@@ -3,10 +3,12 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::sinks::{read, run_test};
+use tessera_api_ops::sinks::run_test;
+use tessera_core::decide::system::sinks::TestSink;
 use tessera_core::decide::system::sinks::{DEFAULT_BATCH_SIZE, ListSinks, RemoveSink, SetSink};
 use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
+use tessera_core::record::SinkSecret;
 use tessera_texts::text;
 
 use super::table::{clear_parameter, table};
@@ -24,10 +26,13 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
         "" => Ok(None),
         "create" | "save" => Box::pin(save(&mut call, &ctx, &editor, &name)).await.map(Some),
         "remove" => {
-            let removed = call.run_as_action("system/delSink", RemoveSink(name.as_str().into())).await;
+            let removed = call.run_as_action("system/delSink", RemoveSink { name: name.clone() }).await;
             removed.map(|()| Some(Flash::new("remove", &name).redirect_to(&call, PAGE)))
         }
-        "try" => run_test(&call).await.map(|outcome| tested = Some(outcome)).map(|()| None),
+        "try" => run_test(&call, TestSink { name: name.clone() })
+            .await
+            .map(|outcome| tested = Some(outcome))
+            .map(|()| None),
         _ => Err(Refusal::Invalid(text!(common_unknown_action)).into()),
     };
     match result {
@@ -57,13 +62,20 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
 
 async fn save(call: &mut Call, ctx: &AdminContext, editor: &Editor, name: &str) -> Result<Reply, Failure> {
     let is_new = editor.action() == "create";
-    let mut request = SetSink { is_new: Some(is_new), ..read(&mut call.params)? };
+    let mut request = SetSink { new: Some(is_new), ..call.params.parse()? };
     // The API takes an empty number for an absent one.
     request.batch_size = request.batch_size.or(Some(DEFAULT_BATCH_SIZE));
     // The form never shows a stored secret, so an empty field keeps it.
-    request.secrets.retain(|kind, secret| {
-        !secret.expose().trim().is_empty() || call.params.is_set(clear_parameter(*kind))
-    });
+    for (kind, secret) in [
+        (SinkSecret::Signing, &mut request.secret),
+        (SinkSecret::Authorization, &mut request.authorization),
+        (SinkSecret::Proxy, &mut request.proxy),
+        (SinkSecret::ClientCertificate, &mut request.client_certificate),
+    ] {
+        secret.take_if(|secret| {
+            secret.expose().trim().is_empty() && !call.params.is_set(clear_parameter(kind))
+        });
+    }
     let mut submission = editor.submission(request, vec![Key::Sink(name.into())], is_new);
     submission.generated_secret = Option::clone;
     Ok(match call.run_as_action("system/setSink", submission).await?.secret {

@@ -29,19 +29,19 @@ const LISTED_OPERATIONS_MAX: usize = 50;
 const RESTORE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Reads the API's parameters, and the form's times.
-fn read_filter(params: &Params) -> Result<UndoFilter, Refusal> {
+fn read_filter(params: &mut Params) -> Result<UndoFilter, Refusal> {
+    let filter = undo::filter(params.parse::<tessera_proto::RestoreTokens>()?.filter);
     let time = |name| {
         let parse =
             |text| utc_seconds(text).ok_or_else(|| invalid_param(name, text!(token_expected_date_and_time)));
         Ok::<_, Refusal>(params.non_empty(name).map(parse).transpose()?.map(UnixMillis::from_seconds))
     };
-    let filter = undo::read_filter(params)?;
     Ok(UndoFilter { since: filter.since.or(time("from")?), before: filter.before.or(time("to")?), ..filter })
 }
 
-pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn list(mut call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
-    let filter = read_filter(&call.params)?;
+    let filter = read_filter(&mut call.params)?;
     let request = ListOperations { filter: filter.clone(), limit: LISTED_OPERATIONS_MAX };
     let list = call.run_as_action(LIST_ACTION, request).await?;
     let page = ListPage { ctx: &ctx, filter: &filter, list: &list };
@@ -49,9 +49,9 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 /// `ANY /manage/undo/review`.
-pub(crate) async fn review(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn review(mut call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
-    let mut filter = read_filter(&call.params)?;
+    let mut filter = read_filter(&mut call.params)?;
     let heading = ctx.language.say(msg::undo_undo_changes);
     if call.params.has("action") {
         call.extend_timeout(RESTORE_TIMEOUT);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_api_ops::user_status::{AUDIT_ACTION, export, read_request};
+use tessera_api_ops::user_status::{AUDIT_ACTION, all_users, export};
 use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
 use tessera_texts::msg;
 
@@ -19,9 +19,9 @@ const ROWS_PER_PAGE: u16 = 20;
 /// Extra time for a page that may have to list a whole directory.
 pub(crate) const LISTING_TIMEOUT: Duration = Duration::from_secs(60);
 
-pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn list(mut call: Call) -> Result<Reply, Failure> {
     call.extend_timeout(LISTING_TIMEOUT);
-    let request = read_request(&call.params)?;
+    let request = all_users(&call.params.parse()?);
     if call.params.text("outform") == Some("csv") {
         return export(call, request).await;
     }

@@ -103,7 +103,7 @@ async fn check(call: &mut Call) -> Result<Verdict, Failure> {
     }
     let request = Check {
         user: call.user(),
-        pass: Some(SecretText::new(parts.iter().map(SecretText::expose).collect())),
+        pass: Some(SecretText::new(parts.iter().map(SecretText::expose).collect::<String>())),
         transaction_id: call.params.get_owned("transactionid"),
         options: call.params.get_owned("data").map(|text| ("data".to_owned(), text)).into_iter().collect(),
         ..Check::default()

@@ -4,6 +4,7 @@ use super::TokenChecker;
 use super::recipient_check::find_recipient_problem;
 use super::state::{CandidateToken, CheckResult, Interruption};
 use crate::audit::reason::FailureReason;
+use crate::configuration::application::can_carry;
 use crate::context::Context;
 use crate::decide::login::application::has_pin;
 use crate::decide::stored::message_quota::Quota;
@@ -26,7 +27,7 @@ impl TokenChecker<'_> {
             return Err(TokenError::Unusable("no device is paired").into());
         }
         if self.login.auth.entry == EntryPoint::Radius
-            && !ApplicationKind::Radius.can_carry(source.token_type)
+            && !can_carry(ApplicationKind::Radius, source.token_type)
         {
             return Err(TokenError::Unusable("RADIUS cannot carry its response").into());
         }

@@ -88,9 +88,9 @@ fn site(tokens: [(bool, bool); 3]) -> TestState {
     for ((name, kind), address) in
         [("vpn", ApplicationKind::Radius), ("web", ApplicationKind::Api)].into_iter().zip(ADDRESSES)
     {
-        let (name, addresses, secret) = (name.to_owned(), Some(address.to_owned()), Some(SECRET.into()));
+        let (name, address, secret) = (name.to_owned(), Some(vec![address.to_owned()]), Some(SECRET.into()));
         state
-            .run(&SetApplication { name, kind: Some(kind), addresses, secret, ..SetApplication::default() })
+            .run(&SetApplication { name, kind: Some(kind), address, secret, ..SetApplication::default() })
             .unwrap();
     }
     state

@@ -1,5 +1,6 @@
 //! Changes to an application's connection: its RADIUS clients, addresses and first key.
 
+use crate::decide::system::radius_clients::given_secret;
 use tessera_texts::{Label, msg, text};
 
 use super::oidc::NOT_FOR_OIDC;
@@ -14,128 +15,131 @@ use crate::user::{ApplicationName, RadiusClientName};
 
 pub(super) const RADIUS_ONLY: Label = msg::error_applies_only_applications_type;
 
-impl SetApplication {
-    /// Updates the connection, and returns the secret or key if one was generated.
-    pub(super) fn connect(
-        &self,
-        cx: &mut Context<'_>,
-        name: &ApplicationName,
-        record: &mut ApplicationV1,
-        is_new: bool,
-    ) -> Result<Option<SecretText>, Stop> {
-        let mut dropped = record.connection.radius_clients.clone();
-        let is_radius =
-            record.kind == ApplicationKind::Radius || (record.is_radius() && self.radius_clients.is_none());
-        self.set_radius_clients(record)?;
-        dropped.retain(|client| !record.connection.radius_clients.contains(client));
-        delete_radius_clients(cx, &dropped);
-        if is_radius {
-            return self.write_radius_client(cx, name, &mut record.connection.radius_clients, is_new);
-        }
-        if let Some(option) = self.radius_option() {
-            return Err(Refusal::invalid(option, RADIUS_ONLY).into());
-        }
-        self.set_networks(record)?;
-        match (&self.secret, is_new) {
-            (Some(key), false) if !keys::contains(&record.connection, key) => {
-                Err(Refusal::invalid("secret", text!(error_cannot_replace_key_add)).into())
-            }
-            (_, false)
-                if self.first_factor == Some(FirstFactor::Application)
-                    && record.connection.keys.is_empty() =>
-            {
-                let problem = text!(error_application_checks_first_factor);
-                Err(conflict("first_factor", problem).into())
-            }
-            (_, false) => Ok(None),
-            (None, true) if record.is_reachable() => Ok(None),
-            (key, true) => Ok(keys::add(cx, &mut record.connection, key.as_ref())?.key),
-        }
+/// Updates the connection, and returns the secret or key if one was generated.
+pub(super) fn connect(
+    change: &SetApplication,
+    cx: &mut Context<'_>,
+    name: &ApplicationName,
+    record: &mut ApplicationV1,
+    is_new: bool,
+) -> Result<Option<SecretText>, Stop> {
+    let mut dropped = record.connection.radius_clients.clone();
+    let is_radius =
+        record.kind == ApplicationKind::Radius || (record.is_radius() && change.radius_clients.is_none());
+    set_radius_clients(change, record)?;
+    dropped.retain(|client| !record.connection.radius_clients.contains(client));
+    delete_radius_clients(cx, &dropped);
+    if is_radius {
+        return write_radius_client(change, cx, name, &mut record.connection.radius_clients, is_new);
     }
+    if let Some(option) = radius_option(change) {
+        return Err(Refusal::invalid(option, RADIUS_ONLY).into());
+    }
+    set_networks(change, record)?;
+    match (given_secret(change.secret.as_ref()), is_new) {
+        (Some(key), false) if !keys::contains(&record.connection, key) => {
+            Err(Refusal::invalid("secret", text!(error_cannot_replace_key_add)).into())
+        }
+        (_, false)
+            if change.first_factor == Some(FirstFactor::Application) && record.connection.keys.is_empty() =>
+        {
+            let problem = text!(error_application_checks_first_factor);
+            Err(conflict("first_factor", problem).into())
+        }
+        (_, false) => Ok(None),
+        (None, true) if record.is_reachable() => Ok(None),
+        (key, true) => Ok(keys::add(cx, &mut record.connection, key)?.key),
+    }
+}
 
-    pub(super) fn set_networks(&self, record: &mut ApplicationV1) -> Result<(), Refusal> {
-        match self.addresses.as_deref().map(str::trim) {
-            None => {}
-            Some("") => record.connection.networks.clear(),
-            Some(_) if record.kind == ApplicationKind::Radius => {
-                return Err(Refusal::invalid("addresses", text!(error_belong_applications_radius_clients)));
-            }
-            Some(_) if record.kind == ApplicationKind::Oidc => {
-                return Err(Refusal::invalid("address", NOT_FOR_OIDC));
-            }
-            Some(text) if record.is_linotp() => {
-                record.connection.networks = parse_networks(text, LINOTP_NETWORKS_MAX)?;
-            }
-            Some(text) => record.connection.networks = parse_networks(text, NETWORKS_MAX)?,
+pub(super) fn set_networks(change: &SetApplication, record: &mut ApplicationV1) -> Result<(), Refusal> {
+    match change.address.as_ref().map(|list| list.join(",")).as_deref().map(str::trim) {
+        None => {}
+        Some("") => record.connection.networks.clear(),
+        Some(_) if record.kind == ApplicationKind::Radius => {
+            return Err(Refusal::invalid("addresses", text!(error_belong_applications_radius_clients)));
         }
-        Ok(())
-    }
-
-    pub(super) fn set_radius_clients(&self, record: &mut ApplicationV1) -> Result<(), Refusal> {
-        let Some(mut clients) = self.radius_clients.clone() else { return Ok(()) };
-        if !matches!(record.kind, ApplicationKind::Radius | ApplicationKind::Linotp) && !clients.is_empty() {
-            return Err(Refusal::invalid("radius_clients", RADIUS_ONLY));
+        Some(_) if record.kind == ApplicationKind::Oidc => {
+            return Err(Refusal::invalid("address", NOT_FOR_OIDC));
         }
-        clients.sort();
-        clients.dedup();
-        record.connection.radius_clients = clients;
-        Ok(())
-    }
-
-    /// Returns the name of a RADIUS option that the request turns on.
-    fn radius_option(&self) -> Option<&'static str> {
-        let options = [
-            ("certificate", has_text(self.certificate.as_deref())),
-            ("nas_identifier", has_text(self.nas_identifier.as_deref())),
-            ("allow_unsigned", self.allows_unsigned == Some(true)),
-            ("record_accounting", self.records_accounting == Some(true)),
-        ];
-        options.into_iter().find(|(_, is_set)| *is_set).map(|(name, _)| name)
-    }
-
-    /// Changes the only RADIUS client, or creates one under the application's name.
-    fn write_radius_client(
-        &self,
-        cx: &mut Context<'_>,
-        name: &ApplicationName,
-        clients: &mut Vec<RadiusClientName>,
-        is_new: bool,
-    ) -> Result<Option<SecretText>, Stop> {
-        // Clearing the addresses of the only client must fail, instead of seeming to succeed.
-        let has_one_client = !is_new && clients.len() == 1;
-        let addresses = self.addresses.clone().filter(|text| has_one_client || has_text(Some(text)));
-        let changes_client = addresses.is_some()
-            || self.secret.is_some()
-            || self.certificate.is_some()
-            || self.nas_identifier.is_some()
-            || self.allows_unsigned.or(self.records_accounting).is_some();
-        let client = match clients.as_slice() {
-            [] if is_new || changes_client => RadiusClientName::from(name.as_str()),
-            _ if !changes_client => return Ok(None),
-            [only] => only.clone(),
-            _ => {
-                let problem = text!(error_application_name_several_radius, name);
-                return Err(conflict("address", problem).into());
-            }
-        };
-        if clients.is_empty() && find_radius_client(&cx.view.configuration(), name.as_str()).is_ok() {
-            let problem = text!(error_radius_client_name_already_exists, name);
-            return Err(conflict("name", problem).into());
+        Some(text) if record.is_linotp() => {
+            record.connection.networks = parse_networks(text, LINOTP_NETWORKS_MAX)?;
         }
-        let request = SetRadiusClient {
-            name: client.to_string(),
-            is_new: Some(clients.is_empty()),
-            addresses,
-            secret: self.secret.clone(),
-            certificate: self.certificate.clone(),
-            realm: None,
-            allows_unsigned: self.allows_unsigned,
-            nas_identifier: self.nas_identifier.clone(),
-            records_accounting: self.records_accounting,
-        };
-        *clients = vec![client];
-        request.decide(cx)
+        Some(text) => record.connection.networks = parse_networks(text, NETWORKS_MAX)?,
     }
+    Ok(())
+}
+
+pub(super) fn set_radius_clients(change: &SetApplication, record: &mut ApplicationV1) -> Result<(), Refusal> {
+    if change.radius_clients.is_none() {
+        return Ok(());
+    }
+    let mut clients = listed_clients(change);
+    if !matches!(record.kind, ApplicationKind::Radius | ApplicationKind::Linotp) && !clients.is_empty() {
+        return Err(Refusal::invalid("radius_clients", RADIUS_ONLY));
+    }
+    clients.sort();
+    clients.dedup();
+    record.connection.radius_clients = clients;
+    Ok(())
+}
+
+/// Returns the name of a RADIUS option that the request turns on.
+fn radius_option(change: &SetApplication) -> Option<&'static str> {
+    let options = [
+        ("certificate", has_text(change.device.certificate.as_deref())),
+        ("nas_identifier", has_text(change.device.nas_identifier.as_deref())),
+        ("allow_unsigned", change.device.allow_unsigned == Some(true)),
+        ("record_accounting", change.device.record_accounting == Some(true)),
+    ];
+    options.into_iter().find(|(_, is_set)| *is_set).map(|(name, _)| name)
+}
+
+/// Changes the only RADIUS client, or creates one under the application's name.
+fn write_radius_client(
+    change: &SetApplication,
+    cx: &mut Context<'_>,
+    name: &ApplicationName,
+    clients: &mut Vec<RadiusClientName>,
+    is_new: bool,
+) -> Result<Option<SecretText>, Stop> {
+    // Clearing the addresses of the only client must fail, instead of seeming to succeed.
+    let has_one_client = !is_new && clients.len() == 1;
+    let addresses = change.address.clone().filter(|list| has_one_client || has_text(Some(&list.concat())));
+    let changes_client = addresses.is_some()
+        || given_secret(change.secret.as_ref()).is_some()
+        || change.device.certificate.is_some()
+        || change.device.nas_identifier.is_some()
+        || change.device.allow_unsigned.or(change.device.record_accounting).is_some();
+    let client = match clients.as_slice() {
+        [] if is_new || changes_client => RadiusClientName::from(name.as_str()),
+        _ if !changes_client => return Ok(None),
+        [only] => only.clone(),
+        _ => {
+            let problem = text!(error_application_name_several_radius, name);
+            return Err(conflict("address", problem).into());
+        }
+    };
+    if clients.is_empty() && find_radius_client(&cx.view.configuration(), name.as_str()).is_ok() {
+        let problem = text!(error_radius_client_name_already_exists, name);
+        return Err(conflict("name", problem).into());
+    }
+    let request = SetRadiusClient {
+        name: client.to_string(),
+        new: Some(clients.is_empty()),
+        address: addresses,
+        realm: None,
+        secret: change.secret.clone(),
+        device: change.device.clone(),
+    };
+    *clients = vec![client];
+    request.decide(cx)
+}
+
+/// Returns the RADIUS clients that the request names.
+pub(super) fn listed_clients(change: &SetApplication) -> Vec<RadiusClientName> {
+    let names = change.radius_clients.iter().flatten().flat_map(|list| list.split(','));
+    names.flat_map(str::split_whitespace).map(RadiusClientName::from).collect()
 }
 
 fn has_text(text: Option<&str>) -> bool {

@@ -1,6 +1,7 @@
 //! Validates the settings of an OpenID Connect client.
 
 use std::ops::RangeInclusive;
+use tessera_proto::OidcChange;
 
 use tessera_texts::{Label, msg, text};
 
@@ -9,7 +10,7 @@ use super::consistency::pending_configuration;
 use crate::configuration::web_url;
 use crate::context::Context;
 use crate::decision::Refusal;
-use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, OidcOptionsV1, SigningAlgorithm};
+use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, OidcOptionsV1};
 
 pub(super) const NOT_FOR_OIDC: Label = msg::error_does_not_apply_applications;
 pub(super) const OIDC_ONLY: Label = msg::error_applies_only_applications_type_oidc;
@@ -17,102 +18,88 @@ const TOKEN_SECONDS: RangeInclusive<u64> = 10..=86_400;
 const URIS_MAX: usize = 32;
 const URI_BYTES_MAX: usize = 512;
 
-/// Fields that are `None` are left unchanged.
-#[derive(Clone, Debug, Default)]
-pub struct OidcChange {
-    pub redirect_uris: Option<Vec<String>>,
-    pub logout_uris: Option<Vec<String>>,
-    pub is_public: Option<bool>,
-    pub algorithm: Option<SigningAlgorithm>,
-    pub email_verified: Option<bool>,
-    pub has_refresh_tokens: Option<bool>,
-    pub token_seconds: Option<u64>,
-    pub claims_email: Option<bool>,
+pub(super) fn apply(
+    change: &OidcChange,
+    cx: &mut Context<'_>,
+    record: &mut ApplicationV1,
+) -> Result<(), Refusal> {
+    if record.kind != ApplicationKind::Oidc {
+        return check_unused(change);
+    }
+    if record.first_factor != FirstFactor::Password {
+        return Err(Refusal::invalid("first_factor", text!(error_must_password_for_application)));
+    }
+    if record.grace_until.is_some() {
+        return Err(Refusal::invalid("grace_until", NOT_FOR_OIDC));
+    }
+    if record.prompts_for_otp {
+        return Err(Refusal::invalid("otp_prompt", NOT_FOR_OIDC));
+    }
+    // Two steps, so that no stray flag, stale file or rollback can waive a secret that is in use.
+    if change.public == Some(true) && !record.connection.keys.is_empty() {
+        let problem = text!(error_public_client_no_secret_revoke);
+        return Err(conflict("public", problem));
+    }
+    let client = record.connection.oidc.get_or_insert_default();
+    let is_new = client.redirect_uris.is_empty();
+    // A code that was issued without PKCE must not become redeemable without a secret.
+    if is_new || change.public.is_some_and(|is_public| is_public != client.is_public) {
+        client.instance = u64::from_le_bytes(cx.random.bytes());
+    }
+    client.is_public = change.public.unwrap_or(client.is_public);
+    client.algorithm = change.algorithm.unwrap_or(client.algorithm);
+    client.email_verified = change.email_verified.unwrap_or(client.email_verified);
+    client.options.omits_email =
+        change.claim_email.map_or(is_new || client.options.omits_email, |is_claimed| !is_claimed);
+    apply_options(change, &mut client.options)?;
+    for (parameter, stored, uris) in [
+        ("redirect_uris", &mut client.redirect_uris, &change.redirect_uris),
+        ("logout_uris", &mut client.logout_uris, &change.logout_uris),
+    ] {
+        if let Some(uris) = uris {
+            // A URL may contain commas.
+            *stored = uris.iter().flat_map(|line| line.split_whitespace()).map(Box::from).collect();
+        }
+        check_uris(parameter, stored, client.is_public)?;
+    }
+    if client.redirect_uris.is_empty() {
+        return Err(Refusal::invalid("redirect_uris", text!(error_at_least_one_required)));
+    }
+    if let Some(issuer) = pending_configuration(cx).oidc_issuer() {
+        client.issuer = Some(issuer.into());
+    }
+    Ok(())
 }
 
-impl OidcChange {
-    pub(super) fn apply(&self, cx: &mut Context<'_>, record: &mut ApplicationV1) -> Result<(), Refusal> {
-        if record.kind != ApplicationKind::Oidc {
-            return self.check_unused();
+fn apply_options(change: &OidcChange, options: &mut OidcOptionsV1) -> Result<(), Refusal> {
+    options.has_refresh_tokens = change.refresh_tokens.unwrap_or(options.has_refresh_tokens);
+    if let Some(seconds) = change.token_lifetime {
+        if !TOKEN_SECONDS.contains(&seconds) {
+            let problem =
+                text!(error_must_start_end_seconds, start = TOKEN_SECONDS.start(), end = TOKEN_SECONDS.end());
+            return Err(Refusal::invalid("token_lifetime", problem));
         }
-        if record.first_factor != FirstFactor::Password {
-            return Err(Refusal::invalid("first_factor", text!(error_must_password_for_application)));
-        }
-        if record.grace_until.is_some() {
-            return Err(Refusal::invalid("grace_until", NOT_FOR_OIDC));
-        }
-        if record.prompts_for_otp {
-            return Err(Refusal::invalid("otp_prompt", NOT_FOR_OIDC));
-        }
-        // Two steps, so that no stray flag, stale file or rollback can waive a secret that is in use.
-        if self.is_public == Some(true) && !record.connection.keys.is_empty() {
-            let problem = text!(error_public_client_no_secret_revoke);
-            return Err(conflict("public", problem));
-        }
-        let client = record.connection.oidc.get_or_insert_default();
-        let is_new = client.redirect_uris.is_empty();
-        // A code that was issued without PKCE must not become redeemable without a secret.
-        if is_new || self.is_public.is_some_and(|is_public| is_public != client.is_public) {
-            client.instance = u64::from_le_bytes(cx.random.bytes());
-        }
-        client.is_public = self.is_public.unwrap_or(client.is_public);
-        client.algorithm = self.algorithm.unwrap_or(client.algorithm);
-        client.email_verified = self.email_verified.unwrap_or(client.email_verified);
-        client.options.omits_email =
-            self.claims_email.map_or(is_new || client.options.omits_email, |is_claimed| !is_claimed);
-        self.apply_options(&mut client.options)?;
-        for (parameter, stored, uris) in [
-            ("redirect_uris", &mut client.redirect_uris, &self.redirect_uris),
-            ("logout_uris", &mut client.logout_uris, &self.logout_uris),
-        ] {
-            if let Some(uris) = uris {
-                *stored = uris.iter().map(|uri| uri.as_str().into()).collect();
-            }
-            check_uris(parameter, stored, client.is_public)?;
-        }
-        if client.redirect_uris.is_empty() {
-            return Err(Refusal::invalid("redirect_uris", text!(error_at_least_one_required)));
-        }
-        if let Some(issuer) = pending_configuration(cx).oidc_issuer() {
-            client.issuer = Some(issuer.into());
-        }
-        Ok(())
+        options.token_seconds =
+            u32::try_from(seconds).ok().filter(|seconds| *seconds != OidcOptionsV1::DEFAULT_TOKEN_SECONDS);
     }
+    Ok(())
+}
 
-    fn apply_options(&self, options: &mut OidcOptionsV1) -> Result<(), Refusal> {
-        options.has_refresh_tokens = self.has_refresh_tokens.unwrap_or(options.has_refresh_tokens);
-        if let Some(seconds) = self.token_seconds {
-            if !TOKEN_SECONDS.contains(&seconds) {
-                let problem = text!(
-                    error_must_start_end_seconds,
-                    start = TOKEN_SECONDS.start(),
-                    end = TOKEN_SECONDS.end()
-                );
-                return Err(Refusal::invalid("token_lifetime", problem));
-            }
-            options.token_seconds = u32::try_from(seconds)
-                .ok()
-                .filter(|seconds| *seconds != OidcOptionsV1::DEFAULT_TOKEN_SECONDS);
-        }
-        Ok(())
-    }
-
-    fn check_unused(&self) -> Result<(), Refusal> {
-        let has_uris = |uris: Option<&Vec<String>>| uris.is_some_and(|uris| !uris.is_empty());
-        let options = [
-            ("redirect_uris", has_uris(self.redirect_uris.as_ref())),
-            ("logout_uris", has_uris(self.logout_uris.as_ref())),
-            ("public", self.is_public == Some(true)),
-            ("algorithm", self.algorithm.is_some()),
-            ("email_verified", self.email_verified == Some(true)),
-            ("refresh_tokens", self.has_refresh_tokens == Some(true)),
-            ("token_lifetime", self.token_seconds.is_some()),
-            ("claim_email", self.claims_email == Some(false)),
-        ];
-        match options.into_iter().find(|(_, is_set)| *is_set) {
-            Some((name, _)) => Err(Refusal::invalid(name, OIDC_ONLY)),
-            None => Ok(()),
-        }
+fn check_unused(change: &OidcChange) -> Result<(), Refusal> {
+    let has_uris = |uris: Option<&Vec<String>>| uris.is_some_and(|uris| !uris.concat().trim().is_empty());
+    let options = [
+        ("redirect_uris", has_uris(change.redirect_uris.as_ref())),
+        ("logout_uris", has_uris(change.logout_uris.as_ref())),
+        ("public", change.public == Some(true)),
+        ("algorithm", change.algorithm.is_some()),
+        ("email_verified", change.email_verified == Some(true)),
+        ("refresh_tokens", change.refresh_tokens == Some(true)),
+        ("token_lifetime", change.token_lifetime.is_some()),
+        ("claim_email", change.claim_email == Some(false)),
+    ];
+    match options.into_iter().find(|(_, is_set)| *is_set) {
+        Some((name, _)) => Err(Refusal::invalid(name, OIDC_ONLY)),
+        None => Ok(()),
     }
 }
 

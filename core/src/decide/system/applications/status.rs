@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_texts::{Text, text};
 
-use super::rules::format_last_day;
 use super::select;
 use crate::configuration::application::{Application, is_second_factor};
 use crate::configuration::fields::resolver::CHECK_PASSWORDS;
@@ -127,7 +126,7 @@ pub(crate) fn warnings(
         found.push(WarningKind::Reminder.saying(text!(app_two_keys_valid_revoke)));
     }
     if let Some(end) = record.grace_until.filter(|end| cx.facts.now < *end) {
-        found.push(WarningKind::Reminder.saying(text!(app_until_end_end_utc, end = format_last_day(end))));
+        found.push(WarningKind::Reminder.saying(text!(app_until_end_end_utc, end = end.format("%F"))));
     }
     let chosen = record.methods.as_deref().unwrap_or_default();
     for method in chosen.iter().filter(|method| !is_second_factor(**method)) {

@@ -7,7 +7,7 @@ use crate::decide::config::{
     ApplyConfig, ChangeOptions, ChangeReport, ExportConfig, RollbackConfig, RollbackTarget,
 };
 use crate::decide::fixtures::{add_policy, add_token, as_root};
-use crate::decide::system::radius_clients::{RemoveRadiusClient, SetRadiusClient};
+use crate::decide::system::radius_clients::{RadiusDevice, RemoveRadiusClient, SetRadiusClient};
 use crate::decide::test_state::TestState;
 use crate::decide::users::realm::DelRealm;
 use crate::decide::users::resolver::{MigrateResolver, SetResolver};
@@ -35,12 +35,16 @@ fn groups(name: &str) -> Option<Vec<GroupChoice>> {
     Some(vec![GroupChoice::Named(name.into())])
 }
 
+fn exact(group: &crate::record::GroupV1) -> GroupChoice {
+    serde_json::from_value(json!(group)).unwrap()
+}
+
 fn ssh() -> SetApplication {
     SetApplication { kind: Some(ApplicationKind::Pam), groups: groups("vpn"), ..named("ssh") }
 }
 
 fn api(name: &str, addresses: &str) -> SetApplication {
-    SetApplication { kind: Some(ApplicationKind::Api), addresses: Some(addresses.into()), ..named(name) }
+    SetApplication { kind: Some(ApplicationKind::Api), address: Some(vec![addresses.into()]), ..named(name) }
 }
 
 fn radius(name: &str, addresses: &str) -> SetApplication {
@@ -56,12 +60,12 @@ fn linotp(name: &str, addresses: &str) -> SetApplication {
 }
 
 fn client(name: &str, addresses: &str) -> SetRadiusClient {
-    let (addresses, secret) = (Some(addresses.into()), Some(SECRET.into()));
-    SetRadiusClient { name: name.into(), addresses, secret, ..SetRadiusClient::default() }
+    let (address, secret) = (Some(vec![addresses.into()]), Some(SECRET.into()));
+    SetRadiusClient { name: name.into(), address, secret, ..SetRadiusClient::default() }
 }
 
 fn remove(name: &str) -> RemoveApplication {
-    RemoveApplication { name: name.into() }
+    RemoveApplication { name: name.into(), dry_run: false }
 }
 
 fn stored(state: &TestState, name: &str) -> Arc<ApplicationV1> {
@@ -106,7 +110,7 @@ fn defaults_are_strict_and_omitted_values_are_kept() {
     assert!(!format!("{first:?} {:?}", state.audit).contains(key.expose()));
 
     let version = state.run(&ListApplications::default()).unwrap()[0].version;
-    let disable = SetApplication { enabled: Some(false), expected_version: Some(version), ..named("ssh") };
+    let disable = SetApplication { enabled: Some(false), version: Some(version), ..named("ssh") };
     assert!(state.run(&disable).unwrap().secret.is_none());
     assert_eq!(*stored(&state, "ssh"), ApplicationV1 { enabled: false, ..ApplicationV1::clone(&first) });
     assert_fails(state.run(&disable), "has changed");
@@ -123,8 +127,11 @@ fn invalid_and_ambiguous_applications_are_refused() {
         state.run(&request).unwrap();
     }
     let trusted = Some(FirstFactor::Application);
-    let same_device = SetApplication { nas_identifier: Some("lax".into()), ..radius("x", "192.0.2.1") };
-    let replies = Some(vec![ReplyChoice { group: None, attributes: "Nonsense=1".into() }]);
+    let same_device = SetApplication {
+        device: RadiusDevice { nas_identifier: Some("lax".into()), ..RadiusDevice::default() },
+        ..radius("x", "192.0.2.1")
+    };
+    let replies = Some(vec![ReplyChoice::Table { group: None, attributes: "Nonsense=1".into() }]);
     for (request, parameter) in [
         (api("..", ""), "name"),
         (api("WIKI", ""), "name"),
@@ -138,8 +145,8 @@ fn invalid_and_ambiguous_applications_are_refused() {
         (SetApplication { realm: Some("linotp_admins".into()), ..api("x", "") }, "realm"),
         (SetApplication { realm: Some("lab".into()), ..named("ssh") }, "groups"),
         (SetApplication { groups: groups("typo"), ..ssh() }, "groups"),
-        (SetApplication { methods: Some(vec![TokenType::Fido2]), ..ssh() }, "methods"),
-        (SetApplication { grace_until: parse_last_day("2099-01-01").ok(), ..ssh() }, "grace_until"),
+        (SetApplication { methods: Some(vec!["fido2".into()]), ..ssh() }, "methods"),
+        (SetApplication { grace_until: Some("2099-01-01".into()), ..ssh() }, "grace_until"),
         (SetApplication { replies, ..named("vpn") }, "replies"),
         (SetApplication { secret: Some("short".into()), ..api("x", "") }, "secret"),
         (SetApplication { secret: Some(SECRET.into()), ..api("x", "") }, "secret"),
@@ -147,7 +154,11 @@ fn invalid_and_ambiguous_applications_are_refused() {
         (SetApplication { radius_clients: Some(vec!["typo".into()]), ..named("x") }, "radius_clients"),
         (SetApplication { first_factor: trusted, ..named("wiki") }, "first_factor"),
         (
-            SetApplication { first_factor: trusted, allows_unsigned: Some(true), ..named("vpn") },
+            SetApplication {
+                first_factor: trusted,
+                device: RadiusDevice { allow_unsigned: Some(true), ..RadiusDevice::default() },
+                ..named("vpn")
+            },
             "first_factor",
         ),
     ] {
@@ -205,7 +216,7 @@ fn a_radius_client_is_an_application_with_linotps_rules_until_it_gets_its_own() 
         all.iter().map(describe).collect::<Vec<_>>().join(", ")
     };
     state.run(&SetRadiusClient { realm: Some("lab".into()), ..client("gw", "192.0.2.1") }).unwrap();
-    state.run(&SetApplication { addresses: Some("192.0.2.2".into()), ..named("gw") }).unwrap();
+    state.run(&SetApplication { address: Some(vec!["192.0.2.2".into()]), ..named("gw") }).unwrap();
     assert_eq!(listed(&mut state), "gw linotp true 192.0.2.2");
     assert!(Configuration::load(&state).applications.is_empty());
     state.run(&SetApplication { enabled: Some(false), ..named("gw") }).unwrap();
@@ -266,7 +277,7 @@ fn an_otp_prompt_survives_other_changes() {
 fn a_removed_radius_client_leaves_its_application() {
     for prompts_for_otp in [false, true] {
         let mut state = site();
-        let vpn = SetApplication { prompts_for_otp: Some(prompts_for_otp), ..radius("vpn", "192.0.2.1") };
+        let vpn = SetApplication { otp_prompt: Some(prompts_for_otp), ..radius("vpn", "192.0.2.1") };
         state.run(&vpn).unwrap();
         let client = stored(&state, "vpn").connection.radius_clients[0].to_string();
         state.run(&RemoveRadiusClient(client)).unwrap();
@@ -336,7 +347,7 @@ fn references_follow_renames_and_deletions() {
 fn groups_and_replies_move_to_a_new_resolver_together() {
     for migrates in [true, false] {
         let mut state = site();
-        let reply = ReplyChoice {
+        let reply = ReplyChoice::Table {
             group: Some(GroupChoice::Named("vpn".into())),
             attributes: "Filter-Id=staff".into(),
         };
@@ -368,7 +379,7 @@ fn counts_and_warnings_tell_an_outage_from_a_missing_group() {
     add_token(&mut state, "A", Some(("staff", "u1")), &["corp"]);
     add_token(&mut state, "B", Some(("staff", "u2")), &["corp"]);
     for (methods, enrolled) in [("", 1), ("totp", 0)] {
-        let saved = state.run(&SetApplication { methods: parse_methods(methods).ok(), ..ssh() }).unwrap();
+        let saved = state.run(&SetApplication { methods: Some(vec![methods.into()]), ..ssh() }).unwrap();
         assert!(saved.warnings.is_empty());
         assert_eq!(
             ssh_status(&mut state).enrollment,
@@ -400,9 +411,7 @@ fn a_name_that_another_group_has_taken_keeps_its_group_with_a_warning() {
     set_alices_groups(&mut state, "ops,admins");
     let called_admins =
         |id: &str| crate::record::GroupV1 { resolver: "staff".into(), id: id.into(), name: "admins".into() };
-    state
-        .run(&SetApplication { groups: Some(vec![GroupChoice::Exact(called_admins("ops"))]), ..ssh() })
-        .unwrap();
+    state.run(&SetApplication { groups: Some(vec![exact(&called_admins("ops"))]), ..ssh() }).unwrap();
     let expected = [ApplicationWarning {
         kind: WarningKind::RenamedGroup { group: called_admins("ops"), name: "ops".into() },
         message: text!(
@@ -446,11 +455,7 @@ fn the_title_and_instructions_stay_until_they_are_cleared() {
         let [title, instructions] = [title, instructions].map(|text| text.map(str::to_owned));
         let saved = state.run(&SetApplication { title, instructions, ..radius("vpn", "192.0.2.1") });
         saved.map(|saved| {
-            format!(
-                "{}: {}",
-                saved.entry.application.title(),
-                saved.entry.application.record.wording.instructions
-            )
+            format!("{}: {}", saved.entry.application.title(), saved.entry.application.record.instructions)
         })
     };
     assert_eq!(save(Some(" Büro "), Some("Use both fields.")).unwrap(), "Büro: Use both fields.");

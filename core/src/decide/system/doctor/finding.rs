@@ -1,5 +1,6 @@
 //! What a check reports.
 
+pub use tessera_proto::AffectedObject;
 use tessera_texts::Text;
 
 use crate::named_enum;
@@ -13,21 +14,6 @@ named_enum! {
         /// A risk that an operator may accept, for example during a rollout.
         Warning = "warning",
     }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AffectedObject {
-    Setting,
-    Policy,
-    Administrator,
-    Resolver,
-    RadiusClient,
-    Token,
-    Node,
-    Cluster,
-    Provider,
-    Application,
-    Realm,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

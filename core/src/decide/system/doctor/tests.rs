@@ -303,7 +303,8 @@ fn reports_grace_periods_and_empty_groups() {
             methods: None,
             grace_until: Some(UnixMillis::from_seconds(until)),
             prompts_for_otp: false,
-            wording: Default::default(),
+            title: Box::default(),
+            instructions: Box::default(),
             replies: Vec::new(),
         };
         state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
@@ -324,7 +325,8 @@ fn reports_unconnected_applications_and_autoenrollment_under_linotps_rules() {
         methods: Some(vec![TokenType::Totp]),
         grace_until: None,
         prompts_for_otp: false,
-        wording: Default::default(),
+        title: Box::default(),
+        instructions: Box::default(),
         replies: Vec::new(),
     };
     state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
@@ -348,9 +350,9 @@ fn reports_unconnected_applications_and_autoenrollment_under_linotps_rules() {
 fn reports_a_push_only_application_without_plain_confirmation() {
     use crate::decide::system::radius_clients::SetRadiusClient;
     let mut state = hardened_state();
-    let addresses = Some("192.0.2.40".to_owned());
+    let address = Some(vec!["192.0.2.40".to_owned()]);
     state
-        .run(&SetRadiusClient { name: "desktop".to_owned(), addresses, ..SetRadiusClient::default() })
+        .run(&SetRadiusClient { name: "desktop".to_owned(), address, ..SetRadiusClient::default() })
         .unwrap();
     let application = ApplicationV1 {
         kind: ApplicationKind::Radius,
@@ -362,7 +364,8 @@ fn reports_a_push_only_application_without_plain_confirmation() {
         methods: Some(vec![TokenType::Push]),
         grace_until: None,
         prompts_for_otp: false,
-        wording: Default::default(),
+        title: Box::default(),
+        instructions: Box::default(),
         replies: Vec::new(),
     };
     state.put(Key::Application("desktop".into()), Record::Application(Arc::new(application)));

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use tessera_proto::SetSink;
 
 use tessera_texts::text;
 
@@ -30,26 +31,6 @@ const BATCH_SIZE_MAX: u32 = 1000;
 /// About 50 kB of logins, which is within the default body limit of common web servers.
 pub const DEFAULT_BATCH_SIZE: u32 = 100;
 
-/// Adds or updates an event sink. Fields that are `None` are left unchanged.
-#[derive(Clone, Debug, Default)]
-pub struct SetSink {
-    pub name: String,
-    /// If `Some(true)`, the sink must not exist yet. If `Some(false)`, it must exist.
-    pub is_new: Option<bool>,
-    pub url: Option<String>,
-    pub is_enabled: Option<bool>,
-    pub format: Option<SinkFormat>,
-    pub framing: Option<SinkFraming>,
-    pub is_strict: Option<bool>,
-    pub batch_size: Option<u32>,
-    pub types: Option<Vec<String>>,
-    pub realms: Option<Vec<String>>,
-    /// Empty for the system's trust store.
-    pub ca_certificate: Option<String>,
-    /// The secrets to change. An empty value removes one. A webhook without a signing secret gets a generated one.
-    pub secrets: BTreeMap<SinkSecret, SecretText>,
-}
-
 impl Request for SetSink {
     /// The generated signing secret, if any. It cannot be retrieved later.
     type Reply = Option<SecretText>;
@@ -57,135 +38,150 @@ impl Request for SetSink {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         require_sink_rights(cx)?;
-        let (destination, generated) = self.save(cx)?;
+        let (destination, generated) = save(self, cx)?;
         cx.audit.success = true;
-        let suffix = if self.is_enabled == Some(false) { ", disabled" } else { "" };
+        let suffix = if self.enabled == Some(false) { ", disabled" } else { "" };
         cx.note(&format!("{} at {destination}{suffix}", self.name.trim()));
         Ok(generated)
     }
 }
 
-impl SetSink {
-    /// Validates the sink and writes it, unless nothing changes. Sees the pending writes of the request, and leaves its
-    /// audit row alone. Returns the destination and the signing secret, if one was generated.
-    pub(crate) fn save(&self, cx: &mut Context<'_>) -> Result<(Destination, Option<SecretText>), Stop> {
-        let name = SinkName::from(self.name.trim());
-        let stored = self.existing_sink(cx, &name)?;
-        let mut sink = stored.as_deref().cloned().unwrap_or_else(default_sink);
-        let is_rerouted = self.change_route(cx, &name, &mut sink)?;
-        self.change_options(&mut sink, is_rerouted)?;
-        self.change_filter(cx, &mut sink.filter)?;
-        let destination = Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", &error))?;
-        // RFC 5425 prescribes octet counting for TLS.
-        let can_detect = !destination.is_webhook && !destination.uses_tls;
-        if sink.syslog.framing == SinkFraming::Auto && !can_detect {
-            sink.syslog.framing = SinkFraming::OctetCounting;
-        }
-        if stored.as_ref().is_some_and(|stored| stored.url != sink.url || is_rerouted) {
-            self.require_credentials_again(&sink)?;
-        }
-        for (kind, secret) in &self.secrets {
-            set_secret(cx, &name, &mut sink, *kind, secret.expose().trim())?;
-        }
-        // Splunk checks no signatures.
-        let needs_secret = destination.is_webhook
-            && sink.format != SinkFormat::Splunk
-            && !sink.secrets.contains_key(&SinkSecret::Signing);
-        let generated = needs_secret.then(|| encode_secret(&cx.random.bytes()));
-        if let Some(secret) = &generated {
-            set_secret(cx, &name, &mut sink, SinkSecret::Signing, secret.expose())?;
-        }
-        check_options(&sink, &destination)?;
-        if stored.as_deref() != Some(&sink) {
-            cx.view.put(key::Sink(name), sink);
-        }
-        Ok((destination, generated))
+/// Validates the sink and writes it, unless nothing changes. Sees the pending writes of the request, and leaves its
+/// audit row alone. Returns the destination and the signing secret, if one was generated.
+fn save(change: &SetSink, cx: &mut Context<'_>) -> Result<(Destination, Option<SecretText>), Stop> {
+    let name = SinkName::from(change.name.trim());
+    let stored = existing_sink(change, cx, &name)?;
+    let mut sink = stored.as_deref().cloned().unwrap_or_else(default_sink);
+    let is_rerouted = change_route(change, cx, &name, &mut sink)?;
+    change_options(change, &mut sink, is_rerouted)?;
+    change_filter(change, cx, &mut sink.filter)?;
+    let destination = Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", &error))?;
+    // RFC 5425 prescribes octet counting for TLS.
+    let can_detect = !destination.is_webhook && !destination.uses_tls;
+    if sink.syslog.framing == SinkFraming::Auto && !can_detect {
+        sink.syslog.framing = SinkFraming::OctetCounting;
     }
+    if stored.as_ref().is_some_and(|stored| stored.url != sink.url || is_rerouted) {
+        require_credentials_again(change, &sink)?;
+    }
+    for kind in SinkSecret::ALL {
+        let Some(secret) = sent_secret(change, kind) else { continue };
+        set_secret(cx, &name, &mut sink, kind, secret.expose().trim())?;
+    }
+    // Splunk checks no signatures.
+    let needs_secret = destination.is_webhook
+        && sink.format != SinkFormat::Splunk
+        && !sink.secrets.contains_key(&SinkSecret::Signing);
+    let generated = needs_secret.then(|| encode_secret(&cx.random.bytes()));
+    if let Some(secret) = &generated {
+        set_secret(cx, &name, &mut sink, SinkSecret::Signing, secret.expose())?;
+    }
+    check_options(&sink, &destination)?;
+    if stored.as_deref() != Some(&sink) {
+        cx.view.put(key::Sink(name), sink);
+    }
+    Ok((destination, generated))
+}
 
-    fn existing_sink(&self, cx: &mut Context<'_>, name: &SinkName) -> Result<Option<Arc<SinkV1>>, Refusal> {
-        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-        if !(1..=NAME_MAX).contains(&name.as_str().len()) || !name.as_str().bytes().all(is_plain) {
-            return Err(Refusal::invalid("name", text!(error_must_1_name_max_letters, name_max = NAME_MAX)));
+fn existing_sink(
+    change: &SetSink,
+    cx: &mut Context<'_>,
+    name: &SinkName,
+) -> Result<Option<Arc<SinkV1>>, Refusal> {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+    if !(1..=NAME_MAX).contains(&name.as_str().len()) || !name.as_str().bytes().all(is_plain) {
+        return Err(Refusal::invalid("name", text!(error_must_1_name_max_letters, name_max = NAME_MAX)));
+    }
+    match (cx.view.get(&Key::Sink(name.clone())), change.new) {
+        (Some(_), Some(true)) => {
+            Err(Refusal::unusable(ErrorKind::Conflict, "name", text!(error_event_sink_name_already, name)))
         }
-        match (cx.view.get(&Key::Sink(name.clone())), self.is_new) {
-            (Some(_), Some(true)) => Err(Refusal::unusable(
-                ErrorKind::Conflict,
-                "name",
-                text!(error_event_sink_name_already, name),
-            )),
-            (Some(Record::Sink(sink)), _) => Ok(Some(sink)),
-            (_, Some(false)) => Err(not_found(name)),
-            _ if sink_count(cx) < SINKS_MAX => Ok(None),
-            _ => Err(Refusal::Conflict(text!(error_at_most_sinks_max, sinks_max = SINKS_MAX))),
+        (Some(Record::Sink(sink)), _) => Ok(Some(sink)),
+        (_, Some(false)) => Err(not_found(name)),
+        _ if sink_count(cx) < SINKS_MAX => Ok(None),
+        _ => Err(Refusal::Conflict(text!(error_at_most_sinks_max, sinks_max = SINKS_MAX))),
+    }
+}
+
+/// Sets the CA and the proxy. Returns true if either changes, because the URL may then lead to another server.
+fn change_route(
+    change: &SetSink,
+    cx: &mut Context<'_>,
+    name: &SinkName,
+    sink: &mut SinkV1,
+) -> Result<bool, Stop> {
+    let previous = sink.clone();
+    if let Some(pem) = change.ca_certificate.as_deref().map(str::trim) {
+        // Browsers submit line breaks as CRLF.
+        sink.ca_certificate = (!pem.is_empty()).then(|| pem.replace("\r\n", "\n").into());
+    }
+    if let Some(url) = &change.proxy {
+        set_secret(cx, name, sink, SinkSecret::Proxy, url.expose().trim())?;
+    }
+    Ok(*sink != previous)
+}
+
+fn change_options(change: &SetSink, sink: &mut SinkV1, is_rerouted: bool) -> Result<(), Refusal> {
+    // Like the other credentials, a secret in the URL is not kept for another server.
+    let stored = if is_rerouted { "" } else { &*sink.url };
+    let url = change.url.clone().unwrap_or_else(|| mask(&sink.url, Syntax::Endpoint));
+    sink.url = unmask("url", url.trim(), stored, Syntax::Endpoint)?.into();
+    sink.is_enabled = change.enabled.unwrap_or(sink.is_enabled);
+    sink.format = change.format.unwrap_or(sink.format);
+    sink.syslog.framing = change.framing.unwrap_or(sink.syslog.framing);
+    sink.syslog.is_strict = change.strict_confirmation.unwrap_or(sink.syslog.is_strict);
+    sink.batch_size = change.batch_size.unwrap_or(sink.batch_size);
+    Ok(())
+}
+
+fn change_filter(change: &SetSink, cx: &mut Context<'_>, filter: &mut SinkFilterV1) -> Result<(), Refusal> {
+    for (parameter, list) in [("types", &change.types), ("realms", &change.realms)] {
+        if list.as_ref().is_some_and(|list| list.len() > FILTER_ENTRIES_MAX) {
+            return Err(Refusal::invalid(
+                parameter,
+                text!(error_must_at_most_filter, filter_entries_max = FILTER_ENTRIES_MAX),
+            ));
         }
     }
-
-    /// Sets the CA and the proxy. Returns true if either changes, because the URL may then lead to another server.
-    fn change_route(&self, cx: &mut Context<'_>, name: &SinkName, sink: &mut SinkV1) -> Result<bool, Stop> {
-        let previous = sink.clone();
-        if let Some(pem) = self.ca_certificate.as_deref().map(str::trim) {
-            // Browsers submit line breaks as CRLF.
-            sink.ca_certificate = (!pem.is_empty()).then(|| pem.replace("\r\n", "\n").into());
+    if let Some(types) = &change.types {
+        if let Some(unknown) = types.iter().find(|pattern| !is_known_pattern(pattern)) {
+            let problem = text!(error_unknown_matches_no_event, unknown);
+            return Err(Refusal::invalid("types", problem));
         }
-        if let Some(url) = self.secrets.get(&SinkSecret::Proxy) {
-            set_secret(cx, name, sink, SinkSecret::Proxy, url.expose().trim())?;
-        }
-        Ok(*sink != previous)
+        filter.types = types.iter().map(|pattern| pattern.to_ascii_lowercase().into()).collect();
     }
-
-    fn change_options(&self, sink: &mut SinkV1, is_rerouted: bool) -> Result<(), Refusal> {
-        // Like the other credentials, a secret in the URL is not kept for another server.
-        let stored = if is_rerouted { "" } else { &*sink.url };
-        let url = self.url.clone().unwrap_or_else(|| mask(&sink.url, Syntax::Endpoint));
-        sink.url = unmask("url", url.trim(), stored, Syntax::Endpoint)?.into();
-        sink.is_enabled = self.is_enabled.unwrap_or(sink.is_enabled);
-        sink.format = self.format.unwrap_or(sink.format);
-        sink.syslog.framing = self.framing.unwrap_or(sink.syslog.framing);
-        sink.syslog.is_strict = self.is_strict.unwrap_or(sink.syslog.is_strict);
-        sink.batch_size = self.batch_size.unwrap_or(sink.batch_size);
-        Ok(())
-    }
-
-    fn change_filter(&self, cx: &mut Context<'_>, filter: &mut SinkFilterV1) -> Result<(), Refusal> {
-        for (parameter, list) in [("types", &self.types), ("realms", &self.realms)] {
-            if list.as_ref().is_some_and(|list| list.len() > FILTER_ENTRIES_MAX) {
-                return Err(Refusal::invalid(
-                    parameter,
-                    text!(error_must_at_most_filter, filter_entries_max = FILTER_ENTRIES_MAX),
+    if let Some(names) = &change.realms {
+        let configuration = cx.view.configuration();
+        let realms: Vec<_> = names.iter().map(|name| configuration.canonical_realm(name)).collect();
+        for added in realms.iter().filter(|realm| !filter.realms.contains(realm)) {
+            if cx.view.get(&Key::Realm(added.clone())).is_none() {
+                return Err(Refusal::unusable(
+                    ErrorKind::NotFound,
+                    "realms",
+                    text!(error_unknown_realm_added, added),
                 ));
             }
         }
-        if let Some(types) = &self.types {
-            if let Some(unknown) = types.iter().find(|pattern| !is_known_pattern(pattern)) {
-                let problem = text!(error_unknown_matches_no_event, unknown);
-                return Err(Refusal::invalid("types", problem));
-            }
-            filter.types = types.iter().map(|pattern| pattern.to_ascii_lowercase().into()).collect();
-        }
-        if let Some(names) = &self.realms {
-            let configuration = cx.view.configuration();
-            let realms: Vec<_> = names.iter().map(|name| configuration.canonical_realm(name)).collect();
-            for added in realms.iter().filter(|realm| !filter.realms.contains(realm)) {
-                if cx.view.get(&Key::Realm(added.clone())).is_none() {
-                    return Err(Refusal::unusable(
-                        ErrorKind::NotFound,
-                        "realms",
-                        text!(error_unknown_realm_added, added),
-                    ));
-                }
-            }
-            filter.realms = realms;
-        }
-        Ok(())
+        filter.realms = realms;
     }
+    Ok(())
+}
 
-    /// Stored credentials are never sent to another server, or changing the URL would be a way to read them. This
-    /// includes the signing secret, because the new receiver could replay signed requests to the old one.
-    fn require_credentials_again(&self, sink: &SinkV1) -> Result<(), Refusal> {
-        match sink.secrets.keys().find(|kind| !self.secrets.contains_key(kind)) {
-            Some(kind) => Err(Refusal::invalid(kind.name(), text!(error_must_entered_again_or))),
-            None => Ok(()),
-        }
+/// Stored credentials are never sent to another server, or changing the URL would be a way to read them. This
+/// includes the signing secret, because the new receiver could replay signed requests to the old one.
+fn require_credentials_again(change: &SetSink, sink: &SinkV1) -> Result<(), Refusal> {
+    match sink.secrets.keys().find(|kind| sent_secret(change, **kind).is_none()) {
+        Some(kind) => Err(Refusal::invalid(kind.name(), text!(error_must_entered_again_or))),
+        None => Ok(()),
+    }
+}
+
+const fn sent_secret(change: &SetSink, kind: SinkSecret) -> Option<&SecretText> {
+    match kind {
+        SinkSecret::Signing => change.secret.as_ref(),
+        SinkSecret::Authorization => change.authorization.as_ref(),
+        SinkSecret::ClientCertificate => change.client_certificate.as_ref(),
+        SinkSecret::Proxy => change.proxy.as_ref(),
     }
 }
 

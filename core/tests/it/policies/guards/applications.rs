@@ -49,7 +49,8 @@ pub(super) fn application(site: &mut Site, name: &str, change: impl FnOnce(&mut 
         methods: None,
         grace_until: None,
         prompts_for_otp: false,
-        wording: Default::default(),
+        title: Box::default(),
+        instructions: Box::default(),
         replies: Vec::new(),
     };
     change(&mut record);

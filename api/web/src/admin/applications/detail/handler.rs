@@ -115,7 +115,7 @@ async fn set_enabled(call: &Call, ctx: &AdminContext, name: &str, enabled: bool)
     let flash = Flash { action: "save", subject: name, count: 1 };
     let request = SetApplication {
         name: name.to_owned(),
-        is_new: Some(false),
+        new: Some(false),
         enabled: Some(enabled),
         ..SetApplication::default()
     };
@@ -143,7 +143,7 @@ async fn remove(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Re
         next_url: LIST_URL,
         flash: Flash { action: "remove", subject: name, count: 1 },
     };
-    confirmation.run(call, ctx, RemoveApplication { name: name.to_owned() }).await
+    confirmation.run(call, ctx, RemoveApplication { name: name.to_owned(), dry_run: false }).await
 }
 
 fn selected_client<'e>(call: &Call, entry: &'e ApplicationEntry) -> Result<&'e RadiusClientEntry, Refusal> {

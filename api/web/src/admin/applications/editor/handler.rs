@@ -5,7 +5,6 @@ use std::ops::ControlFlow;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::applications::read;
 use tessera_api_ops::impact::preview;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::applications::{
@@ -74,18 +73,18 @@ async fn submit(
     stored: Option<&ApplicationEntry>,
 ) -> Result<ControlFlow<Reply, (Impact, Vec<ApplicationWarning>)>, Failure> {
     let is_new = stored.is_none();
-    let mut request = SetApplication { is_new: Some(is_new), ..read(&mut call.params)? };
+    let mut request = SetApplication { new: Some(is_new), ..call.params.parse()? };
     // The form hides this field, and an address left in it would take the place of the key.
     if is_new && request.kind == Some(ApplicationKind::Pam) {
-        request.addresses = None;
+        request.address = None;
     }
     // The form also sends the fields that it hides for the chosen type.
     if request.kind == Some(ApplicationKind::Oidc) {
-        (request.addresses, request.first_factor) = (None, None);
+        (request.address, request.first_factor) = (None, None);
         // The API takes an empty number for an absent one.
-        request.oidc.token_seconds.get_or_insert(OidcOptionsV1::default().token_lifetime().into());
+        request.oidc.token_lifetime.get_or_insert(OidcOptionsV1::default().token_lifetime().into());
     } else {
-        (request.oidc, request.claimed_groups) = (OidcChange::default(), None);
+        request.oidc = OidcChange::default();
     }
     if request.kind == Some(ApplicationKind::Linotp) {
         (request.realm, request.groups, request.first_factor) = (None, None, None);

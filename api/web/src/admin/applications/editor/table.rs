@@ -3,8 +3,9 @@
 use maud::html;
 use tessera_api_ops::applications::{claimed_groups_text, group_reference, replies_text};
 use tessera_core::configuration::Configuration;
+use tessera_core::configuration::application::can_carry;
 use tessera_core::configuration::application::is_second_factor;
-use tessera_core::decide::system::applications::{ApplicationEntry, format_last_day};
+use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::record::{
     ApplicationKind, ApplicationV1, FirstFactor, OidcClientV1, OidcOptionsV1, TokenType,
 };
@@ -151,7 +152,7 @@ impl<'a> Table<'a> {
         let say = |text| self.language.say(text);
         let stored = self.record().and_then(|record| record.methods.as_deref()).unwrap_or_default();
         // The stored methods come first, so that saving keeps their order.
-        let is_offered = |method: &&TokenType| self.kind().can_carry(**method) && is_second_factor(**method);
+        let is_offered = |method: &&TokenType| can_carry(self.kind(), **method) && is_second_factor(**method);
         let others = TokenType::ALL.iter().filter(is_offered).filter(|method| !stored.contains(method));
         let options =
             stored.iter().chain(others).map(|method| (method.name(), type_label(self.language, *method)));
@@ -164,12 +165,12 @@ impl<'a> Table<'a> {
 
     fn wording(&self) -> Group<'a> {
         let say = |text| self.language.say(text);
-        let stored = self.record().map(|record| &record.wording);
+        let stored = self.record();
         let title = Field::new("title", say(msg::app_title), Text)
-            .values(stored.map(|wording| &*wording.title))
+            .values(stored.map(|record| &*record.title))
             .help(say(msg::app_what_users_see_instead));
         let instructions = Field::new("instructions", say(msg::app_instructions), Text)
-            .values(stored.map(|wording| &*wording.instructions))
+            .values(stored.map(|record| &*record.instructions))
             .help(say(msg::app_one_sentence_in_portal));
         Group::new([title, instructions])
     }
@@ -182,7 +183,7 @@ impl<'a> Table<'a> {
             Field::new("otp_prompt", say(msg::app_one_time_password), prompt)
                 .on(record.is_some_and(|record| record.prompts_for_otp)),
             Field::new("grace_until", say(msg::app_admit_unenrolled_users_until), Date)
-                .values(record.and_then(|record| record.grace_until).map(format_last_day))
+                .values(record.and_then(|record| record.grace_until).map(|end| end.format("%F")))
                 .help(say(msg::app_until_end_day_utc)),
             Field::new("replies", say(msg::app_reply_attributes), Lines)
                 .values(record.map(replies_text))

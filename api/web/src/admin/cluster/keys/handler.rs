@@ -24,7 +24,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
 /// `POST /manage/cluster/keys/rotate`: activates a key that all nodes already have.
 pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/keys/rotate");
-    match rotate_key(&call).await {
+    match rotate_key(&call, call.params.number("key")?).await {
         Ok((_, KeyId(key))) => {
             let target = say!(call.page_request.language, cluster_key_key_label, key);
             Ok(Flash::new("switch", &target).redirect_to(&call, "/manage/cluster/keys"))

@@ -26,7 +26,7 @@ fn wiki() -> SetApplication {
 }
 
 fn public(is_public: bool) -> SetApplication {
-    SetApplication { oidc: OidcChange { is_public: Some(is_public), ..wiki().oidc }, ..wiki() }
+    SetApplication { oidc: OidcChange { public: Some(is_public), ..wiki().oidc }, ..wiki() }
 }
 
 /// What the portal tells alice about her first application.
@@ -52,9 +52,9 @@ fn weaker_rules_and_the_options_of_other_types_are_refused() {
         (SetApplication { oidc: plain_http, ..wiki() }, "logout_uris"),
         (SetApplication { first_factor: Some(FirstFactor::Pin), ..wiki() }, "first_factor"),
         (SetApplication { first_factor: Some(FirstFactor::Application), ..wiki() }, "first_factor"),
-        (SetApplication { methods: Some(vec![TokenType::Spass]), ..wiki() }, "methods"),
-        (SetApplication { grace_until: parse_last_day("2027-01-31").ok(), ..wiki() }, "grace_until"),
-        (SetApplication { addresses: Some("192.0.2.1".into()), ..wiki() }, "address"),
+        (SetApplication { methods: Some(vec!["spass".into()]), ..wiki() }, "methods"),
+        (SetApplication { grace_until: Some("2027-01-31".into()), ..wiki() }, "grace_until"),
+        (SetApplication { address: Some(vec!["192.0.2.1".into()]), ..wiki() }, "address"),
     ] {
         assert_eq!(state.run(&request).unwrap_err().parameter(), Some(parameter));
     }
@@ -163,7 +163,9 @@ fn a_passkey_is_promised_only_in_its_domain_and_outlasts_the_password() {
 fn a_code_that_another_server_checks_cannot_be_tested_and_still_needs_the_password() {
     for method in [None, Some(TokenType::Radius), Some(TokenType::Remote)] {
         let mut state = public_site();
-        state.run(&SetApplication { methods: method.map(|method| vec![method]), ..wiki() }).unwrap();
+        state
+            .run(&SetApplication { methods: method.map(|method| vec![method.name().into()]), ..wiki() })
+            .unwrap();
         if let Some(method) = method {
             add_token(&mut state, "R1", Some(("staff", "u1")), &["corp"]);
             state.change_token("R1", |token| {
@@ -213,7 +215,7 @@ fn changing_the_issuer_gives_a_warning() {
 fn the_doctor_reports_a_renamed_group_until_it_is_selected_again() {
     let mut state = public_site();
     let group = GroupV1 { resolver: "staff".into(), id: "vpn".into(), name: "dialup".into() };
-    state.run(&SetApplication { groups: Some(vec![GroupChoice::Exact(group)]), ..wiki() }).unwrap();
+    state.run(&SetApplication { groups: Some(vec![exact(&group)]), ..wiki() }).unwrap();
     let is_renamed = |finding: &Finding| {
         finding.code == "oidc_group_renamed"
             && finding.names == ["wiki"]

@@ -30,3 +30,29 @@ macro_rules! named_enum {
         }
     };
 }
+
+/// Declares a [`named_enum`] that is the value of a parameter, and so also of an option. Its variants' doc comments are help.
+macro_rules! choice_enum {
+    ($(#[$meta:meta])* pub enum $type:ident { $($(#[$doc:meta])* $variant:ident = $name:literal,)+ }) => {
+        $crate::named_enum! {
+            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize, clap::ValueEnum)]
+            $(#[$meta])*
+            pub enum $type {
+                $($(#[$doc])* #[serde(rename = $name)] #[value(name = $name)] $variant = $name,)+
+            }
+        }
+
+        // The derived schema would have an alternative for each documented variant.
+        impl schemars::JsonSchema for $type {
+            fn schema_name() -> std::borrow::Cow<'static, str> {
+                stringify!($type).into()
+            }
+
+            fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+                schemars::json_schema!({ "type": "string", "enum": [$($name),+] })
+            }
+        }
+    };
+}
+
+pub(crate) use choice_enum;

@@ -1,0 +1,85 @@
+//! `/system/…Application`: manages applications. Tessera extension.
+
+pub(crate) mod listing;
+pub(crate) mod signing_keys;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::filled;
+use tessera_api_http::params::invalid_param;
+use tessera_api_ops::applications::run_test;
+use tessera_api_ops::impact::{self, preview};
+use tessera_core::context::Request;
+use tessera_core::decide::system::applications::{AddApplicationKey, RevokeApplicationKey, to_reply};
+use tessera_proto as proto;
+
+use self::listing::warning_texts;
+
+async fn run_or_preview<R: Request>(
+    call: &Call,
+    request: R,
+    dry_run: bool,
+) -> Result<(R::Reply, Option<proto::Impact>), Failure> {
+    if dry_run {
+        let (reply, impact) = preview(call, request).await?;
+        return Ok((reply, Some(impact::reply(&impact))));
+    }
+    Ok((call.run(request).await?, None))
+}
+
+pub(crate) async fn set(
+    call: Call,
+    request: proto::SetApplication,
+) -> Result<proto::SavedApplication, Failure> {
+    // Ignoring one of these would admit everyone or every method, or keep an old URL.
+    if let Some((name, _)) = call
+        .params
+        .iter()
+        .find(|(name, _)| matches!(*name, "group" | "method" | "redirect_uri" | "logout_uri"))
+    {
+        return Err(invalid_param(name, format!("unknown parameter; use '{name}s'")).into());
+    }
+    let dry_run = request.dry_run;
+    let (saved, impact) = run_or_preview(&call, request, dry_run).await?;
+    Ok(proto::SavedApplication {
+        application: to_reply(&saved.entry, &saved.warnings),
+        created: saved.is_new,
+        secret: saved.secret.filter(|_| impact.is_none()),
+        warnings: warning_texts(&saved.warnings),
+        impact,
+    })
+}
+
+pub(crate) async fn remove(
+    call: Call,
+    request: proto::RemoveApplication,
+) -> Result<proto::RemovedApplication, Failure> {
+    let dry_run = request.dry_run;
+    let (clients, impact) = run_or_preview(&call, request, dry_run).await?;
+    let removed_radius_clients = clients.iter().map(ToString::to_string).collect();
+    Ok(proto::RemovedApplication { removed_radius_clients, impact })
+}
+
+pub(crate) async fn add_key(
+    call: Call,
+    request: proto::AddApplicationKey,
+) -> Result<proto::NewApplicationKey, Failure> {
+    let key = request.secret.filter(|key| !key.is_empty());
+    let added = call.run(AddApplicationKey { name: request.name, key }).await?;
+    Ok(proto::NewApplicationKey { id: added.id, key: added.key })
+}
+
+pub(crate) async fn revoke_key(
+    call: Call,
+    request: proto::RevokeApplicationKey,
+) -> Result<proto::RevokedApplicationKey, Failure> {
+    let id = call.run(RevokeApplicationKey { name: request.name, id: filled(request.id) }).await?;
+    Ok(proto::RevokedApplicationKey { id })
+}
+
+pub(crate) async fn test_application(
+    call: Call,
+    request: proto::TestApplication,
+) -> Result<proto::RadiusTrial, Failure> {
+    run_test(&call, request).await
+}
