@@ -43,6 +43,8 @@ const CONTENT_PARAMETER: &str = "content";
 
 /// How long the node's own questions wait for a hash.
 const BACKGROUND_WAIT: Duration = Duration::from_secs(60);
+/// How long a failed password check is remembered if no other follows it.
+const PASSWORD_FAILURE_MEMORY: Duration = Duration::from_secs(300);
 
 /// The node's connections to the outside world.
 #[derive(derive_more::Debug)]
@@ -81,7 +83,7 @@ impl Connectors {
             resolvers: ResolverCache::default(),
             users: UserCache::default(),
             rosters: RosterCache::default(),
-            password_failures: ServerList::new(|_| passwords::FORGET_FAILURE_AFTER),
+            password_failures: ServerList::new(|_| PASSWORD_FAILURE_MEMORY),
             failed_servers: Arc::default(),
             directories: DirectoryGates::default(),
             hasher: Hasher::new(),

@@ -1,6 +1,6 @@
 //! Answers the questions about passwords, at a directory or by hashing.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
@@ -16,9 +16,6 @@ use crate::directory_gates::CallKind;
 use crate::password::{PasswordVerdict, check_hash, find_problem};
 use crate::resolver::PasswordCheck;
 use crate::{admin_password, foreign_hash};
-
-/// How long a failed password check is remembered if no other follows it.
-pub(super) const FORGET_FAILURE_AFTER: Duration = Duration::from_secs(300);
 
 impl Connectors {
     pub(super) fn password_check_health(&self, resolver: &ResolverRef) -> Answer {
