@@ -11,7 +11,7 @@ use crate::decide::login::attempt::check_login_if_decodable;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::pending;
-use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::tokens::verify_enrollment::awaits_first_code;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
@@ -54,7 +54,7 @@ pub(crate) fn check(
     };
     let needs_pin = auth.entry.rules().needs_pin_after_password;
     let submitted = &if needs_pin { response.clone() } else { strip_pin(cx, &token, response) };
-    let is_first_use = is_unverified(&token.info);
+    let is_first_use = awaits_first_code(&token.info);
     if is_first_use {
         change_token(cx, serial, |token| token.active = true);
     }

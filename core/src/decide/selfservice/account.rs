@@ -21,7 +21,7 @@ use crate::decide::stored::sessions::SessionKind;
 use crate::decide::tokens::link_issuer::usable_invitation;
 use crate::decide::tokens::pending::{is_pending, replaced_tokens};
 use crate::decide::tokens::show::{TokenRow, row_without_owner};
-use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::tokens::verify_enrollment::awaits_first_code;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decision::Stop;
 use crate::policy::Scope;
@@ -335,7 +335,7 @@ fn to_own_tokens(
             effective_type: effective_token(cx, &token).token_type,
             uses_privacyidea_app: uses_privacyidea_app(&effective_token(cx, &token).info),
             pairing_state: rules.pending_state(&token.info).map(str::to_owned),
-            is_unconfirmed: is_unverified(&token.info),
+            is_unconfirmed: awaits_first_code(&token.info),
             is_pending: is_pending(&token),
             unusable_reason: unusable_reason(cx, session, &serial, &token),
             has_pin: token.pin != Pin::Unset,

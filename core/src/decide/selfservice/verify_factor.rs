@@ -28,7 +28,7 @@ use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::tokens::passkey_standing::{self, Standing};
 use crate::decide::tokens::pending;
 use crate::decide::tokens::revocation::is_enrolled;
-use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::tokens::verify_enrollment::awaits_first_code;
 use crate::decide::usage::lockout::effective_fail_count;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::VERIFY;
@@ -276,7 +276,7 @@ impl VerifyFactor {
             }
             (VerifyPurpose::Activate, Some(right)) => session.require_permission(cx, right),
             (VerifyPurpose::Activate | VerifyPurpose::FinishOcra, _) => Err(unsupported.into()),
-            (VerifyPurpose::Test | VerifyPurpose::SignIn, _) if is_unverified(&token.info) => Ok(()),
+            (VerifyPurpose::Test | VerifyPurpose::SignIn, _) if awaits_first_code(&token.info) => Ok(()),
             (VerifyPurpose::Test | VerifyPurpose::SignIn, _) => session.require_permission(cx, VERIFY.name),
         }
     }
@@ -298,7 +298,7 @@ impl VerifyFactor {
                 continue;
             }
             let active_token =
-                TokenV1 { active: token.active || is_unverified(&token.info), ..TokenV1::clone(token) };
+                TokenV1 { active: token.active || awaits_first_code(&token.info), ..TokenV1::clone(token) };
             if let Some(reason) = unusable_reason(cx, session, serial, &active_token) {
                 cx.record_failure_reason(reason.reason().unwrap_or(FailureReason::NoMatchingToken));
                 continue;
@@ -415,7 +415,7 @@ fn collect_phone_response(
             found.into_iter().for_each(|found| cx.view.delete(Key::Challenge(found.id)));
         }
         let used = UsedToken::record(cx, serial, token.token_type);
-        if is_unverified(&token.info) {
+        if awaits_first_code(&token.info) {
             pending::finish(cx, &session.user, serial)?;
         }
         append_audit_detail(cx, PUSH_CONFIRMED);

@@ -1,5 +1,6 @@
 //! Whom a change to many tokens affects.
 
+use super::verify_enrollment::is_unverified;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::lost_device::is_lost;
@@ -37,7 +38,7 @@ impl Request for FindConsequences {
         for serial in &self.0 {
             let Some(token) = read(serial) else { continue };
             found.open_invitations += usize::from(open_invitation(cx, serial).is_some());
-            if is_lost(&token) || is_pending(&token) {
+            if is_lost(&token) || is_unverified(&token.info) {
                 found.kept_disabled.insert(serial.clone());
             }
             let Some(owner) = token.owner.as_ref().filter(|_| token.active) else { continue };

@@ -1,5 +1,6 @@
 //! Removing, enabling, disabling, assigning and resetting tokens.
 
+use super::verify_enrollment::is_unverified;
 use tessera_texts::text;
 
 use crate::decide::directory::known_logins::{last_known_login, record_token_login};
@@ -184,7 +185,7 @@ impl Request for SetActive {
         if self.active {
             if self.selection.exact_serial().is_none() {
                 skip_tokens(cx, &mut serials, "lost", is_lost);
-                skip_tokens(cx, &mut serials, "unfinished", is_pending);
+                skip_tokens(cx, &mut serials, "unfinished", |token| is_unverified(&token.info));
             }
             check_enable_limits(cx, &serials)?;
         } else {

@@ -15,15 +15,22 @@ use crate::decide::rights::{permission_denied, require_unprotected_tokens, use_p
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UNVERIFIED_KEY};
+use crate::record::{InfoValue, TokenInfo, TokenV1, UNVERIFIED_KEY, token_info};
 use crate::secret::SecretText;
 use crate::token::{Attempt, Verification};
 use crate::user::Serial;
 
-/// Returns true if the token is disabled pending its first valid OTP.
+const CANCELLED: &str = "cancelled";
+
+/// Returns true if the token is disabled because no OTP has shown that a device has its key.
 #[must_use]
 pub fn is_unverified(info: &TokenInfo) -> bool {
     info.contains_key(UNVERIFIED_KEY)
+}
+
+/// Returns true if a valid OTP would activate the token.
+pub(crate) fn awaits_first_code(info: &TokenInfo) -> bool {
+    is_unverified(info) && token_info::text(info, UNVERIFIED_KEY) != Some(CANCELLED)
 }
 
 /// Disables a new token until its first valid OTP is entered.
@@ -38,9 +45,11 @@ pub(crate) fn activate(token: &mut TokenV1) {
     token.info.remove(UNVERIFIED_KEY);
 }
 
-/// Cancels verification. The token stays disabled until an administrator enables it.
+/// Keeps an OTP from activating the token. It stays unverified until an administrator enables it by its serial.
 pub(crate) fn cancel_verification(token: &mut TokenV1) {
-    token.info.remove(UNVERIFIED_KEY);
+    if let Some(mark) = token.info.get_mut(UNVERIFIED_KEY) {
+        *mark = InfoValue::Text(CANCELLED.into());
+    }
 }
 
 /// `admin/verify`: checks the first OTP of a new token and returns whether it is valid.
@@ -68,7 +77,7 @@ impl Request for VerifyEnrollment {
         }
         require_unprotected_tokens(cx, std::slice::from_ref(&serial))?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
-        if !is_unverified(&token.info) {
+        if !awaits_first_code(&token.info) {
             return Err(Refusal::Conflict(text!(error_token_serial_not_awaiting, serial)).into());
         }
         let configuration = cx.view.configuration();
@@ -143,6 +152,23 @@ mod tests {
         assert!(!log_in(&mut state, "anything") && !log_in(&mut state, CODES[0]), "the code is spent");
         assert!(log_in(&mut state, CODES[1]));
         assert!(submit_code(&mut state, CODES[2]).is_err(), "the token is already verified");
+    }
+
+    #[test]
+    fn only_its_serial_enables_an_unverified_token() {
+        for is_disabled_first in [false, true] {
+            let mut state = TestState::with_users();
+            enroll(&mut state, Some(true));
+            let alices = Selection { user: UserParams::login("alice"), ..Selection::default() };
+            if is_disabled_first {
+                state.run(&SetActive { selection: alices.clone(), active: false }).unwrap();
+                assert!(submit_code(&mut state, CODES[0]).is_err(), "the setup is cancelled");
+            }
+            state.run(&SetActive { selection: alices, active: true }).unwrap();
+            assert!(is_unverified(&state.token("A1").info) && !log_in(&mut state, CODES[0]));
+            state.run(&SetActive { selection: Selection::serial("A1"), active: true }).unwrap();
+            assert!(log_in(&mut state, CODES[0]));
+        }
     }
 
     #[test]
