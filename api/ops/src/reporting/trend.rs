@@ -86,6 +86,8 @@ impl TrendPeriod {
 pub struct Trend {
     /// The peak count in each step, or the previous count if nothing changed. `None` before the first report.
     pub steps: Vec<Option<u64>>,
+    /// The count at the end of the period.
+    pub final_count: Option<u64>,
     /// The peak count in the period and when it was reached. The time is `None` if the peak was reached before the
     /// period began.
     pub period_peak: Option<(u64, Option<UnixMillis>)>,
@@ -133,6 +135,7 @@ impl TrendBuilder {
         let highest = self.highest.map(|(count, at)| (count, Some(at)));
         Trend {
             steps,
+            final_count: current,
             period_peak: highest.or(self.count_before_period.map(|before| (before, None))),
             all_time_peak: self.all_time_peak,
         }
@@ -216,5 +219,16 @@ mod tests {
         assert_eq!((empty.steps, empty.period_peak), (vec![None, None], None));
         let empty_trend = trend_of(period, &[(1, 4)]);
         assert_eq!((empty_trend.steps, empty_trend.period_peak), (vec![Some(4), Some(4)], Some((4, None))));
+    }
+
+    #[test]
+    fn the_final_count_is_not_the_last_steps_peak() {
+        let (period, mut builder) =
+            (TrendPeriod::new(UnixMillis(0), UnixMillis(DAY_MS)), TrendBuilder::default());
+        for (at, count) in [(1, 14), (2, 9), (DAY_MS, 20)] {
+            builder.add(period, UnixMillis(at), count);
+        }
+        let trend = builder.trend(period);
+        assert_eq!((trend.steps, trend.final_count), (vec![Some(14)], Some(9)));
     }
 }

@@ -230,7 +230,7 @@ impl TrendSection<'_> {
                         @for (name, trend) in &self.trends {
                             tr {
                                 th scope="row" { (realm(self.ctx.language, name)) }
-                                td.end { (number(self.ctx.language, trend.steps.last().copied().flatten())) }
+                                td.end { (number(self.ctx.language, trend.final_count)) }
                                 td.end { b { (number(self.ctx.language, trend.period_peak.map(|(count, _)| count))) } }
                                 td.soft {
                                     @match trend.period_peak {
