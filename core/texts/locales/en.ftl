@@ -3732,6 +3732,8 @@ token_code_belongs_token_but = The code belongs to this token, but the token is 
 token_code_does_not_match = This code does not match the token. Check the device and the account in the app.
 token_maximum_0_failed_attempts = A maximum of 0 failed attempts would lock the token at once. Enter at least 1.
 token_validity_must_start_before = The validity must start before it ends.
+token_expected_time_in_years = expected a date and time in the years { $first } to { $last }
+token_saved_except_realms = Your other changes were saved, but not the realms: { $cause }
 token_enable_count_tokens =
     { $count ->
         [one] Enable { NUMBER($count) } token?

@@ -19,7 +19,7 @@ use crate::user::Serial;
 const UNLIMITED: &str = "unlimited";
 
 /// Dates are stored with a two-digit year, in which 69 and above mean the 1900s.
-const VALID_YEARS: std::ops::RangeInclusive<i16> = 1970..=2068;
+pub const VALID_YEARS: std::ops::RangeInclusive<i16> = 1970..=2068;
 
 /// Maps parameter names to token info keys.
 const LIMITS: [(&str, &str); 4] = [

@@ -4,6 +4,9 @@
 //! It saves only the fields that were edited, and none that someone else has changed since.
 
 use std::collections::BTreeMap;
+use tessera_core::decide::tokens::set_validity::VALID_YEARS;
+use tessera_core::time::UnixMillis;
+use tessera_texts::Text;
 
 use maud::{Html, html};
 use tessera_api_http::call::Call;
@@ -130,6 +133,7 @@ pub(super) async fn save(call: &Call, token: &TokenRow) -> Result<(), Failure> {
     }
     let parsed = edits.iter().map(|(name, value)| TokenProperty::parse(name, value));
     let changes: Vec<_> = parsed.filter_map(Result::transpose).collect::<Result<_, _>>()?;
+    let has_other_changes = !changes.is_empty() || !limits.is_empty();
     if !changes.is_empty() {
         call.run_as_action("admin/set", SetProperties { selection: Selection::serial(serial), changes })
             .await?;
@@ -139,8 +143,18 @@ pub(super) async fn save(call: &Call, token: &TokenRow) -> Result<(), Failure> {
         call.run_as_action("admin/setValidity", request).await?;
     }
     if realms.is_some() {
-        call.run_as_action("admin/tokenrealm", SetTokenRealms { serial: Some(serial.to_owned()), realms })
-            .await?;
+        // The realms need a permission of their own, and have token limits.
+        let request = SetTokenRealms { serial: Some(serial.to_owned()), realms };
+        match call.run_as_action("admin/tokenrealm", request).await {
+            Err(Failure::Refused { refusal, .. }) if has_other_changes => {
+                return Err(Refusal::Conflict(text!(
+                    token_saved_except_realms,
+                    cause = Text::from(&refusal)
+                ))
+                .into());
+            }
+            result => drop(result?),
+        }
     }
     Ok(())
 }
@@ -179,7 +193,11 @@ fn take_limits(edits: &mut BTreeMap<&str, String>) -> Result<BTreeMap<String, St
             Some(input) if input.is_empty() => "unlimited".to_owned(),
             Some(input) if field == name => input,
             Some(input) => utc_seconds(&input)
-                .ok_or_else(|| Refusal::invalid(field, text!(token_expected_date_and_time)))?
+                .filter(|seconds| VALID_YEARS.contains(&UnixMillis::from_seconds(*seconds).to_civil().year()))
+                .ok_or_else(|| {
+                    let (first, last) = (VALID_YEARS.start().to_string(), VALID_YEARS.end().to_string());
+                    Refusal::invalid(field, text!(token_expected_time_in_years, first, last))
+                })?
                 .to_string(),
         };
         limits.insert(name.to_owned(), limit);
