@@ -80,6 +80,8 @@ pub struct DiagnosedToken {
     /// The token's free-form description.
     #[serde(deserialize_with = "lenient::string")]
     pub description: String,
+    /// The token's state, as in token lists.
+    pub state: String,
     /// `ready`, or a code that explains why the token cannot be used.
     #[serde(deserialize_with = "lenient::string")]
     pub reason: String,

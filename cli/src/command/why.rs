@@ -2,10 +2,12 @@
 
 use clap::Args;
 use serde_json::{Value, json};
+use tessera_client::DiagnosedToken;
 use tessera_client::{Client, Diagnosis, ExpectedLogin, LastLogin, UnfamiliarFailures, UserRef};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::login::diagnosis::DiagnosisReason as Reason;
+use tessera_core::decide::tokens::state::TokenState;
 
 use super::person;
 use super::timestamp::format_seconds;
@@ -160,7 +162,7 @@ fn print_former_factor(linked_resolver: Option<&str>) {
 fn print_tokens(diagnosis: &Diagnosis) {
     let rows = diagnosis.tokens.iter().map(|token| {
         let is_excluded = diagnosis.application.is_some() && token.reason == Reason::TokenForbidden.name();
-        let mut state = if is_excluded { "not allowed here" } else { token_state(&token.reason) }.to_owned();
+        let mut state = if is_excluded { "not allowed here" } else { token_state(token) }.to_owned();
         if token.reason == Reason::Locked.name() && !token.locked_until.is_empty() {
             state = format!("{state} until {} UTC", format_seconds(&token.locked_until));
         }
@@ -215,6 +217,9 @@ fn summary(diagnosis: &Diagnosis) -> String {
             "the new token has not been verified; check its first OTP with `tessera token verify`"
         }
         Reason::Unpaired => "the new token was never paired with a phone or security key; enroll it again",
+        Reason::Disabled if diagnosis.tokens.iter().any(|token| token.state == TokenState::Lost.name()) => {
+            "a token was reported lost; send a link for a new one with `tessera token invite`"
+        }
         Reason::Disabled => "the token is disabled; enable it with `tessera token enable`",
         Reason::TokenForbidden => "a policy in the authorization scope denies this token",
         Reason::OutOfScope => "the token's scope does not allow this kind of login",
@@ -308,14 +313,14 @@ fn describe_last_login(login: &LastLogin) -> String {
 }
 
 /// Returns the value of a token's STATE column.
-fn token_state(reason: &str) -> &str {
-    match Reason::named(reason) {
+/// Returns the state that `token list` shows, unless something stops the token only in this login.
+fn token_state(token: &DiagnosedToken) -> &str {
+    match Reason::named(&token.reason) {
         Some(Reason::NoRecipient) => "no recipient",
-        Some(Reason::UsedUp) => "used up",
-        Some(Reason::NotYetValid) => "not yet valid",
+        Some(Reason::Locked) => "locked",
         Some(Reason::TokenForbidden) => "forbidden by a policy",
         Some(Reason::OutOfScope) => "out of scope",
-        _ => reason,
+        _ => &token.state,
     }
 }
 

@@ -5,6 +5,8 @@
 mod password;
 mod reason;
 
+use crate::decide::tokens::state::{TokenState, TokenStates};
+use crate::record::TokenHead;
 use std::net::IpAddr;
 
 use tessera_texts::text;
@@ -55,6 +57,8 @@ pub struct DiagnosedToken {
     pub serial: Serial,
     pub token_type: TokenType,
     pub description: Box<str>,
+    /// The state that lists show. `reason` also knows the login at hand.
+    pub state: TokenState,
     pub reason: DiagnosisReason,
     /// When the lock expires, if it is temporary.
     pub locked_until: Option<UnixMillis>,
@@ -294,7 +298,9 @@ fn diagnose_tokens(
             Err(_) => DiagnosisReason::Corrupt,
         };
         let is_suspended = departure::find(cx, &serial, Some(&user.entry)).is_some();
+        let states = TokenStates::new(cx.view.untracked_state(), now);
         tokens.push(DiagnosedToken {
+            state: states.of((serial.as_str(), &TokenHead::from(&*token)), &usage, is_suspended),
             recipient_problem: report.recipient_problems.get(&serial).cloned(),
             serial,
             token_type: token.token_type,

@@ -146,6 +146,8 @@ struct Token {
     #[serde(rename = "type")]
     token_type: &'static str,
     description: String,
+    /// The token's state, as in token lists.
+    state: &'static str,
     reason: &'static str,
     /// When the lock expires.
     locked_until: Option<String>,
@@ -243,6 +245,7 @@ impl From<DiagnosedToken> for Token {
             serial: token.serial.to_string(),
             token_type: token.token_type.stored_name(),
             description: token.description.into(),
+            state: token.state.name(),
             reason: token.reason.name(),
             locked_until: token.locked_until.map(timestamp),
         }
