@@ -49,6 +49,7 @@ pub struct PageRequest {
     pub zone: Option<Zone>,
     /// Path and query of the requested page, or of the page that submitted the form.
     pub address: String,
+    pub is_sign_out: bool,
     /// The request ID, for finding the request in the logs.
     pub request_id: String,
     /// Whether the browser reports a cross-site form submission.
@@ -102,6 +103,7 @@ impl PageRequest {
             language: chosen.or_else(accepted).unwrap_or_default(),
             zone: cookie::read(headers, ZONE_COOKIE).and_then(Zone::parse),
             address: if is_post { referring_page(headers) } else { path_and_query(request.uri()) },
+            is_sign_out: path.ends_with("/logout"),
             request_id: id.0.clone(),
             is_cross_site: is_post && is_foreign && !is_open_to_clients,
             accepts_gzip: text(ACCEPT_ENCODING.as_str()).is_some_and(|accepted| accepted.contains("gzip")),

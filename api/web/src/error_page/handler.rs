@@ -57,10 +57,9 @@ pub(crate) fn server_error_page(
     page_request: &PageRequest,
     reply: Reply,
 ) -> Reply {
-    let is_sign_out = page_request.address.split('?').next().is_some_and(|path| path.ends_with("/logout"));
     let kind = match reply.status {
         _ if reply.outcome != ReplyOutcome::Unavailable && !reply.body.is_empty() => return reply,
-        StatusCode::SERVICE_UNAVAILABLE if is_sign_out => ErrorKind::StillSignedIn,
+        StatusCode::SERVICE_UNAVAILABLE if page_request.is_sign_out => ErrorKind::StillSignedIn,
         StatusCode::SERVICE_UNAVAILABLE if reply.headers.contains_key(RETRY_AFTER) => ErrorKind::Busy,
         StatusCode::SERVICE_UNAVAILABLE if page_request.is_post => ErrorKind::Timeout,
         StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Outage,
