@@ -408,7 +408,7 @@ api_key_applications_use_api_key = Anwendungen verwenden einen API-Schlüssel st
 api_key_policies_treat_key_as = Richtlinien behandeln einen Schlüssel wie einen gleichnamigen Administrator.
 api_key_created = Erstellt{" "}
 api_key_by_created_by = {" "}von { $created_by }
-api_key_not_used_for_days = seit { $days } Tagen nicht benutzt
+api_key_not_used_for_days = keine protokollierte Verwendung in den letzten { $days } Tagen (das Lesen von Metriken wird nicht protokolliert)
 api_key_identifies_application_in_policies = Bezeichnet die Anwendung in Richtlinien und im Audit-Log.
 api_key_scopes = Bereiche
 api_key_read_only = Nur Lesezugriff
@@ -1084,8 +1084,8 @@ cluster_yes_compared_every_count =
        *[other] ja, alle { $count } Minuten verglichen
     }
 cluster_complete_up_entry_last = vollständig bis Eintrag { $last }
-cluster_verify_all_entries = Alle Einträge prüfen
-cluster_verified_up_entry_last = geprüft bis Eintrag { $last }
+cluster_verify_all_entries = Kopie dieses Knotens prüfen
+cluster_verified_up_entry_last = auf diesem Knoten geprüft bis Eintrag { $last }
 cluster_entry_first_modified_or = Eintrag { $first } wurde verändert oder fehlt
 cluster_load = Last
 cluster_latency_p50 = Latenz (p50)

@@ -416,7 +416,7 @@ api_key_applications_use_api_key = Applications use an API key instead of a user
 api_key_policies_treat_key_as = Policies treat a key as an administrator with the same name.
 api_key_created = Created{" "}
 api_key_by_created_by = {" "}by { $created_by }
-api_key_not_used_for_days = not used for { $days } days
+api_key_not_used_for_days = no audited use in the last { $days } days (reading metrics is not audited)
 api_key_identifies_application_in_policies = Identifies the application in policies and in the audit log.
 api_key_scopes = Scopes
 api_key_read_only = Read-only
@@ -1092,8 +1092,8 @@ cluster_yes_compared_every_count =
        *[other] yes, compared every { $count } minutes
     }
 cluster_complete_up_entry_last = complete up to entry { $last }
-cluster_verify_all_entries = Verify all entries
-cluster_verified_up_entry_last = verified up to entry { $last }
+cluster_verify_all_entries = Verify this node's copy
+cluster_verified_up_entry_last = verified up to entry { $last } on this node
 cluster_entry_first_modified_or = entry { $first } was modified or is missing
 cluster_load = Load
 cluster_latency_p50 = Latency (p50)
