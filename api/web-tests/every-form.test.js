@@ -29,9 +29,9 @@ import { startMailbox } from "./harness/mailbox.js";
 import { RIGHTS, User } from "./harness/user.js";
 
 const SOURCE = join(import.meta.dirname, "../web/src");
-const FORM = /\bForm\s*\{\s*action|method="post"|viewer\s*\.form\(/g;
+const FORM = /\bForm\s*\{\s*action|method="post"|(?:viewer|ctx)\s*\.form\(/g;
 /** The files that render other files' forms. */
-const HELPERS = ["admin/forms.rs", "components/form.rs"];
+const HELPERS = ["admin/context.rs", "admin/forms.rs", "components/form.rs"];
 
 const cluster = await Cluster.start();
 const fixtures = new Fixtures(cluster);

@@ -159,7 +159,7 @@ export function adminForms(cluster, fixtures) {
       at: async () => `invitations/${Math.max(...(await jobs()).map((job) => job.id))}?ask=revoke`,
       settle: (id) => waitUntil("the link is revoked", async () => (await fixtures.tokensOf(id)).length === 0), holds: async () => true,
     },
-    "approve leavers": { source: "admin/leavers/view.rs", testedIn: "users.test.js" },
+    "approve leavers": { source: "admin/leavers.rs", testedIn: "users.test.js" },
 
     "add an administrator": {
       source: "admin/administrators/view.rs", at: () => "administrators?ask=add", press: "Add", prepare: (page) => page.getByLabel(/^Owner/).check(),
@@ -265,7 +265,7 @@ export function adminForms(cluster, fixtures) {
       meanwhile: addResolver, again: /already exists/,
     },
     "set up self-service": {
-      source: "admin/self_enrollment/view.rs", given: () => call("/system/setSelfEnrollment", { enabled: "0" }), at: () => "self-service", press: "Save",
+      source: "admin/self_enrollment.rs", given: () => call("/system/setSelfEnrollment", { enabled: "0" }), at: () => "self-service", press: "Save",
       prepare: (page) => page.locator("[name=enabled]:not([type=hidden])").check(), says: "Self-service saved", holds: () => policy("self_enrollment"),
       meanwhile: (id) => addPolicy(id),
     },
@@ -280,17 +280,17 @@ export function adminForms(cluster, fixtures) {
       says: "saved", holds: async (id) => (await setting("site_name")) === id, meanwhile: (id) => setSiteName(`${id} Inc.`),
     },
     "save an email": {
-      source: "admin/branding/mail/view.rs", at: () => "branding/mail/reminder", press: "Save", fields: (id) => ({ "branding.reminder.subject": `Hurry, ${id}` }),
+      source: "admin/branding/mail.rs", at: () => "branding/mail/reminder", press: "Save", fields: (id) => ({ "branding.reminder.subject": `Hurry, ${id}` }),
       invalid: { "branding.reminder.subject": "${nothing}" }, optional: { "branding.reminder.subject": "Hurry" }, read: () => call("/system/getConfig"), mayBeEmpty: true,
       says: "saved", holds: async (id) => (await setting("branding.reminder.subject")) === `Hurry, ${id}`,
       meanwhile: (id) => call("/system/setConfig", { "branding.reminder.subject": id }),
     },
     "install a subscription": {
-      source: "admin/subscription/view.rs", at: () => "subscription", press: "Install", fields: () => ({ license: file(LICENSE) }),
+      source: "admin/subscription.rs", at: () => "subscription", press: "Install", fields: () => ({ license: file(LICENSE) }),
       invalid: { license: file("nonsense") }, says: "saved", holds: () => lists("/system/getSupportInfo")("licensee"),
     },
     "remove a subscription": {
-      source: "admin/subscription/view.rs", given: () => call("/system/setSupport", { license: new Blob([LICENSE]) }), at: () => "subscription?ask=remove",
+      source: "admin/subscription.rs", given: () => call("/system/setSupport", { license: new Blob([LICENSE]) }), at: () => "subscription?ask=remove",
       press: "Remove", says: "deleted", holds: async () => !(await lists("/system/getSupportInfo")("licensee")),
     },
     "preview an undo": {
@@ -307,7 +307,7 @@ export function adminForms(cluster, fixtures) {
       says: "is now the earliest report date", storesNothing: true,
     },
     "unblock an address": {
-      source: "admin/protection/view.rs", at: () => "protection", press: /^Unblock/, says: "is no longer blocked",
+      source: "admin/protection.rs", at: () => "protection", press: /^Unblock/, says: "is no longer blocked",
       given: (id) => Promise.all(["x", "y"].map((end) => call("/validate/check", { user: id + end, pass: "wrong", calling_station_id: "203.0.113.66" }))),
       holds: async () => !(await lists("/system/getBlockedSources")("203.0.113.66")),
     },
