@@ -2,6 +2,7 @@
 
 use maud::{Html, html};
 use tessera_api_http::reply::svg_uri;
+use tessera_core::policy::catalogue::admin::init_action_name;
 use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::context::AdminContext;
@@ -152,7 +153,13 @@ impl EnrollForm<'_> {
 
     fn method_link(&self, method: EnrollMethod) -> Html {
         let address = format!("/manage/tokens/new?type={}&user={}", method.code(), url_encode(&self.user()));
-        html! { a.chip href=(address) aria-current=[(method == self.method).then_some("true")] { (method.name(self.ctx.language)) } }
+        let action =
+            if method == EnrollMethod::Hardware { "assign".into() } else { init_action_name(method.code()) };
+        html! {
+            @if self.ctx.has_right(&format!("admin/{action}")) {
+                a.chip href=(address) aria-current=[(method == self.method).then_some("true")] { (method.name(self.ctx.language)) }
+            }
+        }
     }
 
     fn fields(&self) -> Html {

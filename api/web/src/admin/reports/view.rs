@@ -172,7 +172,7 @@ impl TrendSection<'_> {
         html! {
             section #past {
                 div.head { h2 { (self.ctx.say(msg::report_over_time)) } }
-                @if self.is_recorded == Some(false) { (reporting_disabled_note(self.ctx.language)) }
+                @if self.is_recorded == Some(false) { (reporting_disabled_note(self.ctx)) }
                 @if self.has_data() {
                     (self.filter_form())
                     (self.table())
@@ -282,13 +282,14 @@ impl TrendSection<'_> {
     }
 }
 
-fn reporting_disabled_note(language: Language) -> Html {
+fn reporting_disabled_note(ctx: &AdminContext) -> Html {
+    let language = ctx.language;
     let add = button("", "/manage/policies/new", Some(Icon::Plus), language.say(msg::common_new_policy));
     Note {
         tone: Tone::Info,
         title: language.say(msg::report_history_not_being_recorded),
         text: language.say(msg::report_record_token_count_whenever),
-        buttons: Some(add),
+        buttons: ctx.may_write().then_some(add),
     }
     .inline()
 }
