@@ -191,7 +191,7 @@ test("a user's page says which applications reject them", async () => {
 });
 
 test("a bulk change that is refused for some tokens says how many it changed", async () => {
-  await cluster.call("/admin/remove", { serial: "*" });
+  for (const token of (await cluster.call("/admin/show")).data) await cluster.call("/admin/remove", { serial: token["LinOtp.TokenSerialnumber"] });
   for (const serial of ["G1", "G2", "G3"]) await fixtures.enroll("hmac", serial, "alice");
   await cluster.call("/admin/disable", { serial: "G*" });
   await fixtures.setPolicy("limit", "enrollment", "tokencount=1");
