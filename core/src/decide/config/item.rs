@@ -14,7 +14,7 @@ use crate::decision::Refusal;
 use crate::record::{Channel, Key, ResolverKind};
 use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER};
 use crate::settings::retired::is_retired;
-use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, find, parse_bool};
+use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, find};
 
 /// The history stores the names of the variants, so never rename one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -193,20 +193,6 @@ impl Item {
 
     pub(super) fn given(&self, field: &str) -> Option<String> {
         self.0.get(field).map(operation::as_text)
-    }
-
-    pub(super) fn flag(&self, field: &str, default: bool) -> Result<bool, Refusal> {
-        Ok(self.parse(field, "true or false", parse_bool)?.unwrap_or(default))
-    }
-
-    pub(super) fn parse<T>(
-        &self,
-        field: &str,
-        expected: &str,
-        parse: impl Fn(&str) -> Option<T>,
-    ) -> Result<Option<T>, Refusal> {
-        let invalid = || Refusal::invalid(field, format!("expected {expected}"));
-        self.given(field).map(|text| parse(&text).ok_or_else(invalid)).transpose()
     }
 
     /// Reads the item as the request that stores it. A field that the item lacks gets its value from `defaults`, where
