@@ -12,6 +12,8 @@ use crate::decide::test_state::TestState;
 use crate::decide::users::realm::DelRealm;
 use crate::decide::users::resolver::{MigrateResolver, SetResolver};
 use crate::decision::ErrorKind;
+use crate::record::{FirstFactor, TokenType};
+use crate::time::UnixMillis;
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef";
 
