@@ -449,7 +449,7 @@ mod tests {
     fn debug_output_shows_no_secret() {
         let sealed = sample_keyring().seal(Purpose::Seed, "A1", b"seed", [1; 12]).unwrap();
         assert_eq!(format!("{sealed:?}"), "Sealed(key 1)");
-        assert_eq!(format!("{:?}", SecretText::from("hunter2")), "SecretText");
+        assert_eq!(format!("{:?}", SecretText::from("hunter2")), "Secret");
         assert_eq!(format!("{:?}", sample_keyring()), "Keyring(1 keys, active 1)");
     }
 

@@ -14,7 +14,7 @@ pub(crate) enum Sink {
     #[command(after_help = "A webhook's generated signing secret is printed only once.\n\n\
         Examples:\n  tessera sink add siem --to tls://siem.example.com --format cef\n  \
         tessera sink add soc --to https://soc.example.com/mfa --types 'token.*'",
-        mut_arg("url", |url| url.required(true)))]
+        mut_arg("to", |to| to.required(true)))]
     Add(Box<SinkOptions>),
     /// Update an event sink; omitted settings are kept.
     Set(Box<SinkOptions>),

@@ -188,7 +188,7 @@ pub struct NewApiKey {
 
 /// The holder of a role. Set exactly one of `username`, `group` and `api_key`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema, Args)]
-#[command(group(clap::ArgGroup::new("holder").required(true).args(["username", "group", "api_key"])))]
+#[command(group(clap::ArgGroup::new("holder").required(true).args(["username", "group", "key_name"])))]
 pub struct RoleHolder {
     /// A local administrator or, with a resolver, one of its users; `*` selects all of them.
     #[arg(value_name = "LOGIN")]
@@ -202,7 +202,7 @@ pub struct RoleHolder {
     #[arg(long, value_name = "NAME")]
     pub resolver: Option<String>,
     /// The name of an API key.
-    #[arg(long = "key-name", value_name = "NAME", conflicts_with = "resolver")]
+    #[arg(id = "key_name", long = "key-name", value_name = "NAME", conflicts_with = "resolver")]
     pub api_key: Option<String>,
 }
 

@@ -117,7 +117,7 @@ pub struct SetSelfEnrollment {
     #[arg(skip)]
     pub portal: bool,
     /// The URL at which users reach the cluster; its host becomes the domain of passkeys. By default, `selfservice.url`.
-    #[arg(long = "public-url", value_name = "URL")]
+    #[arg(id = "public_url", long = "public-url", value_name = "URL")]
     pub url: Option<String>,
 }
 

@@ -15,7 +15,7 @@
 //!
 //! The server reads the request into it, `Client::run` sends it, and a command flattens it into its options. The doc
 //! comments are the text of `/openapi.json`, of `--help` and of the reference, so they must suit all three. A secret is
-//! `#[arg(skip)]`, because commands read it from a file.
+//! `#[arg(skip)]`, because commands read it from a file. A field with the name of a global option, such as `url`, needs an `id`.
 //!
 //! LinOTP's and privacyIDEA's calls are not here: the client reads their replies with types of its own, because shared types would
 //! hide an incompatibility.

@@ -114,7 +114,7 @@ operation!(TestRadiusClient, Route::post("/system/testRadiusClient").listing(), 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
 pub struct TestLogin {
     /// The user name, as the caller would send it.
-    #[arg(value_name = "LOGIN")]
+    #[arg(id = "login", value_name = "LOGIN")]
     pub user: String,
     /// What the user would type; if empty, a push-only RADIUS application gets no password.
     #[serde(serialize_with = "plain")]

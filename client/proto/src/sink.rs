@@ -29,7 +29,7 @@ pub struct SetSink {
     ///
     /// It is stored unencrypted and is visible to auditors, so put credentials in the Authorization header. When you
     /// change the URL, CA or proxy, supply each stored secret again or clear it.
-    #[arg(long = "to", value_name = "URL")]
+    #[arg(id = "to", long = "to", value_name = "URL")]
     pub url: Option<String>,
     /// Comma-separated event types, such as `login.*,!login.success`; empty for all.
     ///

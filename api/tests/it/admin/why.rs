@@ -21,7 +21,8 @@ pub(crate) async fn explains_why_a_user_cannot_log_in(server: &Server) {
     let found = admin.get("/admin/why?user=alice@MyRealm&client=192.0.2.1").await.value();
     assert_eq!((&found["reason"], &found["last_login"]["result"]), (&json!("disabled"), &json!("accepted")));
     let token = json!({
-        "serial": "H1", "type": "HMAC", "description": "phone", "reason": "disabled", "locked_until": null,
+        "serial": "H1", "type": "HMAC", "description": "phone", "state": "disabled", "reason": "disabled",
+        "locked_until": null,
     });
     assert_eq!(found["tokens"], json!([token]));
 
