@@ -105,9 +105,11 @@ impl RouteTable {
     where
         F: Future<Output = Result<Reply, Failure>> + Send + 'static,
     {
-        let handler: Handler = Box::new(move |mut call| match call.params.parse() {
-            Ok(operation) => Box::pin(handler(call, operation)),
-            Err(refusal) => refuse(refusal),
+        let handler: Handler = Box::new(move |mut call| {
+            match call.params.refuse_singulars(&O::description().params).and_then(|()| call.params.parse()) {
+                Ok(operation) => Box::pin(handler(call, operation)),
+                Err(refusal) => refuse(refusal),
+            }
         });
         self.add_route(RouteSpec::of_operation(route, access, O::description(), replies), handler, false)
     }

@@ -6,7 +6,6 @@ pub(crate) mod signing_keys;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::filled;
-use tessera_api_http::params::invalid_param;
 use tessera_api_ops::applications::run_test;
 use tessera_api_ops::impact::{self, preview};
 use tessera_core::context::Request;
@@ -31,14 +30,6 @@ pub(crate) async fn set(
     call: Call,
     request: proto::SetApplication,
 ) -> Result<proto::SavedApplication, Failure> {
-    // Ignoring one of these would admit everyone or every method, or keep an old URL.
-    if let Some((name, _)) = call
-        .params
-        .iter()
-        .find(|(name, _)| matches!(*name, "group" | "method" | "redirect_uri" | "logout_uri"))
-    {
-        return Err(invalid_param(name, format!("unknown parameter; use '{name}s'")).into());
-    }
     let dry_run = request.dry_run;
     let (saved, impact) = run_or_preview(&call, request, dry_run).await?;
     Ok(proto::SavedApplication {
