@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 use tessera_client::EndSessions;
+use tessera_core::record::UNVERIFIED_KEY;
 
 use clap::Args;
 use serde_json::{Value, json};
@@ -228,15 +229,10 @@ impl Selection {
     /// Returns the serials of the matching tokens.
     async fn list(&self, client: &Client, change: Change) -> anyhow::Result<BTreeSet<String>> {
         let is_eligible = |row: &TokenRow| {
-            let is_skipped =
-                change == Change::Enable && self.serial.as_ref() != Some(&row.serial) && is_lost(row);
-            if is_skipped {
-                output::note(&format!(
-                    "{} was reported lost; enable it by its serial if it was found",
-                    row.serial
-                ));
-            }
-            !is_skipped
+            let is_selected_with_others =
+                change == Change::Enable && self.serial.as_ref() != Some(&row.serial);
+            let reason = why_only_by_serial(row).filter(|_| is_selected_with_others);
+            reason.inspect(|reason| output::note(&format!("{} {reason}", row.serial))).is_none()
         };
         if !self.is_filter(change) {
             // List exactly the tokens that the change request would select.
@@ -277,9 +273,15 @@ impl Selection {
     }
 }
 
-fn is_lost(token: &TokenRow) -> bool {
+/// The server skips the same tokens in a selection, but this command sends it single serials.
+fn why_only_by_serial(token: &TokenRow) -> Option<&'static str> {
     let parsed = token.info.as_str().and_then(|text| serde_json::from_str::<Value>(text).ok());
-    !token.active && parsed.as_ref().unwrap_or(&token.info).get("reported_lost").is_some()
+    let reasons = [
+        ("reported_lost", "was reported lost; enable it by its serial if it was found"),
+        (UNVERIFIED_KEY, "is still being set up; enable it by its serial if its owner has it"),
+    ];
+    let info = parsed.as_ref().unwrap_or(&token.info);
+    reasons.into_iter().find(|(key, _)| !token.active && info.get(key).is_some()).map(|(_, reason)| reason)
 }
 
 const fn describe(change: UserChange) -> &'static str {
