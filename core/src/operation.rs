@@ -46,7 +46,8 @@ fn convert(param: &Param, value: Value) -> Result<Value, Refusal> {
         }
         (ParamType::OneOf(choices), value) => {
             let choice = choices.iter().find(|choice| choice.eq_ignore_ascii_case(as_text(&value).trim()));
-            let expected = || invalid(format!("expected one of {}", choices.join(", ")).into());
+            let (last, others) = choices.split_last().unwrap_or((&"", &[]));
+            let expected = || invalid(format!("expected {} or {last}", others.join(", ")).into());
             choice.map(|choice| Value::from(*choice)).ok_or_else(expected)
         }
     }

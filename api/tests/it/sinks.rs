@@ -322,3 +322,20 @@ async fn api_key_needs_the_audit_scope_and_never_sees_secrets() {
         assert!(text.contains("siem") && !text.contains("hunter2") && !text.contains("whsec_"), "{path}");
     }
 }
+
+#[tokio::test]
+async fn no_part_of_a_list_is_lost() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    let sink = "name=siem&url=tcp://127.0.0.1:9&enabled=false";
+    admin.post("/system/setSink", &format!("{sink}&types[]=login.*&types[]=token.*")).await.value();
+    assert_eq!(admin.get("/system/getSinks").await.value()[0]["types"], json!(["login.*", "token.*"]));
+    for (path, form, advice) in [
+        ("/system/setSink", format!("{sink}&type=login.*"), "use 'types'"),
+        ("/admins/roles/set", "username=admin&role=owner&realm=a".to_owned(), "use 'realms'"),
+        ("/system/setApplication", "name=a&type=api&methods=totp&methods=push".to_owned(), "use 'methods[]'"),
+    ] {
+        let reply = admin.post(path, &form).await.text();
+        assert!(reply.contains(advice), "{reply}");
+    }
+}

@@ -122,6 +122,9 @@ fn changes_are_printed(shell: &Shell<'_>) {
     ] {
         shell.expect(line, 0, change);
     }
+    shell.json("token init --type totp --serial T2 --genkey --verify");
+    shell.expect("token enable T* --yes", 0, "T2 is still being set up");
+    assert_eq!(shell.json("token show T2")["state"], "pending");
 }
 
 fn users_and_tokens_are_shown(shell: &Shell<'_>) {

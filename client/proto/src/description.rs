@@ -4,8 +4,6 @@ use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde_json::Value;
 
-use crate::operation::RequestClass;
-
 #[derive(Debug)]
 pub struct Description {
     /// The first paragraph of the doc comment.
@@ -50,7 +48,7 @@ pub enum ParamType {
 
 impl Description {
     /// Leaks its texts, because each operation is described once and for the life of the process.
-    pub(crate) fn of<T: JsonSchema>(class: RequestClass) -> Self {
+    pub(crate) fn of<T: JsonSchema>(takes_file: bool) -> Self {
         let settings = SchemaSettings::default().with(|settings| settings.inline_subschemas = true);
         let schema: &Value = Box::leak(Box::new(settings.into_generator().root_schema_for::<T>().to_value()));
         let location = ParamLocation::QueryOrBody;
@@ -64,8 +62,7 @@ impl Description {
         });
         let description = "The content, as described above.";
         let file = Param { name: "file", kind: ParamType::File, location, required: true, description };
-        let mut params: Vec<_> =
-            (class == RequestClass::File).then_some(file).into_iter().chain(fields).collect();
+        let mut params: Vec<_> = takes_file.then_some(file).into_iter().chain(fields).collect();
         params.sort_by_key(|param| !param.required);
         let text: &str = paragraphs(schema).join("\n\n").leak();
         let (summary, notes) = text.split_once("\n\n").unwrap_or((text, ""));

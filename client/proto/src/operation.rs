@@ -28,7 +28,9 @@ macro_rules! operation {
 
             fn description() -> &'static $crate::Description {
                 static DESCRIPTION: std::sync::OnceLock<$crate::Description> = std::sync::OnceLock::new();
-                DESCRIPTION.get_or_init(|| $crate::Description::of::<Self>(Self::ROUTE.class))
+                DESCRIPTION.get_or_init(|| {
+                    $crate::Description::of::<Self>(Self::ROUTE.class == $crate::RequestClass::File)
+                })
             }
         }
     };

@@ -1,9 +1,9 @@
 //! `/system/config/…`: the configuration history and configuration files. Tessera extension.
 
-use serde_json::Value;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::filled;
+use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::config_params::{audit_action, rollback_target};
 use tessera_api_ops::impact;
 use tessera_core::decide::config::{
@@ -82,8 +82,8 @@ pub(crate) async fn rollback(
     Ok(report(changes, options.dry_run, impact.as_ref().map(impact::reply)))
 }
 
-pub(crate) async fn export(call: Call, _: proto::ExportConfig) -> Result<Value, Failure> {
-    call.run(ExportConfig).await
+pub(crate) async fn export(call: Call, _: proto::ExportConfig) -> Result<Reply, Failure> {
+    Ok(reply::value(call.run(ExportConfig).await?))
 }
 
 pub(crate) async fn apply(

@@ -2,7 +2,7 @@
 
 use tessera_api_http::endpoint::Access::Open;
 use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, Access, requires_action, requires_action_local};
-use tessera_api_http::endpoint_doc::{Content, value, value_with_detail};
+use tessera_api_http::endpoint_doc::{Content, JsonObject, value, value_with_detail};
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 use tessera_core::policy::catalogue::{access, cluster};
@@ -27,6 +27,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
 }
 
 fn system(table: RouteTable) -> RouteTable {
+    const DOCUMENT: &[Content] = &[value::<JsonObject>()];
     table
         .operation(READ, listing::list)
         .operation(WRITE, applications::set)
@@ -44,7 +45,7 @@ fn system(table: RouteTable) -> RouteTable {
         .operation(READ, config::history)
         .operation(READ, config::diff)
         .operation(WRITE, config::rollback)
-        .operation(READ, config::export)
+        .operation_at(proto::ExportConfig::ROUTE, READ, DOCUMENT, config::export)
         .operation(WRITE, config::apply)
         .operation(READ, self_enrollment::get)
         .operation(WRITE, self_enrollment::set)

@@ -32,7 +32,6 @@ fn action_of(url: &str) -> &str {
         "/admin/undo/restore" => "undo/restore",
         "/system/testProviderDraft" => "system/testProvider",
         "/system/testResolverDraft" => "admin/testresolver",
-        "/system/unblockSource" => "protection/unblock",
         _ => &url[1..],
     }
 }
