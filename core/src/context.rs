@@ -77,34 +77,50 @@ pub trait Request: Send + Sync {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop>;
 }
 
-/// How the tokens that a request writes take over the used OTPs of their keys.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum CounterRule {
-    /// A key continues from its earlier use with the same serial or owner.
-    Continue,
+/// Why a request changes tokens, where its writes alone do not show it. The steps of `follow_writes` go by this.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Intent {
+    /// An owner who loses a token keeps needing a second factor, and a key continues from its earlier use with the same
+    /// serial or owner.
+    Unstated,
+    /// An administrator enrolls a token. A published test key starts over.
+    Enrollment,
+    /// An administrator asks for the keys to start over.
+    CounterReset,
     /// Imports describe real devices, so a key also continues from any removed token.
     Import,
-    /// An administrator enrolls a token. A published test key starts over, and other keys continue.
-    Enroll,
-    /// An administrator asks for the key to start over.
-    Reset,
-    /// The request rewrites tokens in bulk, and no key changes hands.
-    Unaffected,
-}
-
-/// Why a request changes tokens, where the writes alone do not show it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum TokenIntent {
-    /// An owner who loses a token keeps needing a second factor.
-    Unstated,
+    /// Like an import, from another server. Owners get no notice, and its administrators keep the scopes that had no
+    /// policy there.
+    Migration,
+    /// The new token replaces this one.
+    Replacement(Serial),
+    /// An assigned token may become valid in all realms.
+    AllRealms,
     /// The caller removes tokens, unassigns them or takes them out of realms on purpose.
     Removal,
     /// The request takes back an earlier change.
     Undo,
     /// The owners stay the same people under another resolver or ID.
-    Move,
-    /// The new token replaces this one.
-    Replacement(Serial),
+    Move(Move),
+    /// A restore or recovery advances all counters itself.
+    Restore,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Move {
+    /// A resolver gets another name or other user IDs.
+    EditedResolver,
+    /// The tokens pass to other accounts. Owners get no notice.
+    Tokens,
+    /// Like `Tokens`, but the old accounts also leave their realms, which ends their sessions at the next use. Reading
+    /// the sessions would make the request conflict with every sign-in.
+    ReplacedResolver,
+}
+
+impl Intent {
+    pub(crate) const fn is_move(&self) -> bool {
+        matches!(self, Self::Move(_))
+    }
 }
 
 /// The inputs and accumulated outputs of one decision.
@@ -131,9 +147,6 @@ pub struct Context<'a> {
     pub(crate) commits: bool,
     /// Whether the writes are discarded once every guard has accepted them.
     pub(crate) is_preview: bool,
-    /// False if the accounts themselves leave their realms, which ends their sessions at the next use. Reading the sessions
-    /// would make the request conflict with every sign-in.
-    pub(crate) revokes_sessions: bool,
     /// Maps the new names of renamed resolvers to the old ones, for the configuration history.
     pub(crate) renamed_resolvers: BTreeMap<String, String>,
     /// Set if a resolver did not respond, in which case "unknown user" and "no token" results are unreliable.
@@ -142,7 +155,7 @@ pub struct Context<'a> {
     pub(crate) outages: Vec<Outage>,
     /// Overrides the client address that policies see, for simulating another user's login.
     pub(crate) simulated_client: Option<String>,
-    pub(crate) intent: TokenIntent,
+    pub(crate) intent: Intent,
     /// The NAS-Identifier that policies see.
     pub(crate) nas: Option<NasKey>,
     /// The self-service session that sent the request. It stays valid when this request changes the user's tokens.
@@ -151,17 +164,10 @@ pub struct Context<'a> {
     pub(crate) ended_sessions: Vec<Key>,
     /// Accounts that a session check has found disabled. All their sessions end likewise.
     pub(crate) disabled_accounts: BTreeSet<Owner>,
-    /// False for a request that moves tokens between servers or resolvers, which changes nothing for their owners.
-    pub(crate) notifies_owners: bool,
     /// The permissions that admitted the request, each with its alternatives. They must cover its token writes.
     pub(crate) token_permissions: BTreeSet<Vec<String>>,
-    /// Whether the caller asked for an assigned token to become valid in all realms.
-    pub(crate) may_clear_realms: bool,
     /// Whether definitions are restored exactly, and keep nothing of the ones that they replace.
     pub(crate) is_rollback: bool,
-    /// Whether another server's administrators arrive, who keep the scopes that had no policy there.
-    pub(crate) migrates_administrators: bool,
-    pub(crate) counter_rule: CounterRule,
     /// Additional questions to run concurrently with the one that the decision is waiting for.
     pub(crate) concurrent_questions: Vec<Question>,
     /// Private, so that a context that is committed can never have one.
@@ -186,19 +192,14 @@ impl<'a> Context<'a> {
             resolver_unavailable: false,
             outages: Vec::new(),
             simulated_client: None,
-            intent: TokenIntent::Unstated,
+            intent: Intent::Unstated,
             nas: None,
             session: None,
             ended_sessions: Vec::new(),
             disabled_accounts: BTreeSet::new(),
-            notifies_owners: true,
             is_preview: false,
-            revokes_sessions: true,
             token_permissions: BTreeSet::new(),
-            may_clear_realms: false,
             is_rollback: false,
-            migrates_administrators: false,
-            counter_rule: CounterRule::Continue,
             concurrent_questions: Vec::new(),
             assumption: None,
         }

@@ -46,7 +46,7 @@ pub mod usage;
 pub mod user_status;
 pub mod users;
 
-use crate::context::{Context, Request};
+use crate::context::{Context, Intent, Move, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
 use crate::settings::masking::{Syntax, mask};
@@ -162,7 +162,7 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
     directory::resolver_history::follow_writes(cx);
 
     // Revocation removes pending tokens, so it precedes the steps that record what happened to tokens.
-    if cx.revokes_sessions {
+    if cx.intent != Intent::Move(Move::ReplacedResolver) {
         tokens::revocation::revoke_changed_tokens(cx)?;
     }
     challenge::first_factor::follow_writes(cx);

@@ -6,7 +6,7 @@ use super::common_passwords::is_common_password;
 use super::roles::{self, HolderParams, RoleParams, SetRole};
 use super::set_audit_user;
 use super::token_requirement::{end_exceptions, exempt, exemption};
-use crate::context::{Context, Request, TokenIntent};
+use crate::context::{Context, Intent, Request};
 use crate::decide::rights::grants::{local_account, local_admins};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Question};
@@ -100,7 +100,7 @@ pub(crate) fn reject_common_password(parameter: &'static str, password: &SecretT
 /// exemption.
 pub(super) fn release_credentials(cx: &mut Context<'_>, login: &str) {
     let owner = local_account(login);
-    cx.intent = TokenIntent::Removal;
+    cx.intent = Intent::Removal;
     for serial in serials(cx.view.index(&IndexKey::TokensOfOwner(owner.clone()))) {
         change_token(cx, &serial, |token| (token.owner, token.active) = (None, false));
         cx.note(&format!("token {serial} disabled and unassigned"));

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::context::{Context, CounterRule};
+use crate::context::{Context, Intent};
 use crate::decide::login::passkey;
 use crate::record::{Key, OtpSkipV1, Record, TokenType, TokenV1, UndoEntryV1, UsageV1, UsedOtpsV1};
 use crate::token::{RestoreWindow, skipped_otps};
@@ -21,7 +21,7 @@ pub struct SkipSummary {
 /// may have been restored or enrolled again. Recovery codes end unless `counters` is 0.
 pub(super) fn skip(cx: &mut Context<'_>, counters: u64) -> SkipSummary {
     let applies = |token: &TokenV1| counters > 0 || token.token_type != TokenType::Tan;
-    cx.counter_rule = CounterRule::Unaffected;
+    cx.intent = Intent::Restore;
     // Nothing runs concurrently, so the many reads need not be recorded as preconditions.
     let (state, configuration) = (cx.view.untracked_state(), cx.view.configuration());
     let window = RestoreWindow { counters, now: cx.facts.now, settings: &configuration.settings };

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 use super::compose::{NOT_SENT, Recipient, address, token_providers};
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Request, TokenIntent};
+use crate::context::{Context, Intent, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::rights::token_selection::audit_realms;
@@ -207,7 +207,7 @@ impl Request for FinishDelivery {
             }
             cx.view.delete(key);
             if let Some(serial) = &message.enrolled {
-                cx.intent = TokenIntent::Undo;
+                cx.intent = Intent::Undo;
                 remove_token(cx, serial);
             }
         }

@@ -7,7 +7,7 @@ use super::fields::fingerprint;
 use super::outcome::{Outcome, finish_batch};
 use crate::algo::foreign_hash::ForeignHash;
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Request};
+use crate::context::{Context, Intent, Request};
 use crate::decide::admins::local_accounts::validate_admin_login;
 use crate::decide::users::realm::SetRealm;
 use crate::decision::{Refusal, Stop};
@@ -38,7 +38,7 @@ impl Request for MigrateAdmins {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Outcome>, Stop> {
         require_owner(cx)?;
         if self.resolvers.is_some() && !self.dry_run {
-            cx.migrates_administrators = true;
+            cx.intent = Intent::Migration;
             SetRealm { realm: Some(ADMIN_REALM.to_owned()), resolvers: self.resolvers.clone() }.decide(cx)?;
         }
         let outcomes = self.admins.iter().map(|admin| Outcome::catch_refusal(migrate(cx, admin)));

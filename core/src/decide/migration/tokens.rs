@@ -9,7 +9,7 @@ use super::outcome::{Outcome, finish_batch};
 use super::source::SourceToken;
 use super::usage;
 use crate::audit::AuditRowV1;
-use crate::context::{Context, CounterRule, Request};
+use crate::context::{Context, Intent, Request};
 use crate::decide::otp_key::is_same_seed;
 use crate::decision::{Refusal, Stop};
 use crate::record::{MigratedTokenV1, TokenType, TokenV1, UsageV1, key};
@@ -30,8 +30,7 @@ impl Request for MigrateTokens {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Outcome>, Stop> {
         require_owner(cx)?;
-        cx.counter_rule = CounterRule::Import;
-        cx.notifies_owners = false;
+        cx.intent = Intent::Migration;
         let references = if self.dry_run { References::Optional } else { References::Required };
         let mut outcomes = Vec::with_capacity(self.tokens.len());
         for source in &self.tokens {

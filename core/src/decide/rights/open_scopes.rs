@@ -4,7 +4,7 @@
 use tessera_texts::text;
 
 use super::grants::{Grants, local_holders, local_identity};
-use crate::context::Context;
+use crate::context::{Context, Intent};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::Holder;
@@ -22,7 +22,7 @@ pub(super) fn check_writes(cx: &mut Context<'_>, after: &PolicySet) -> Result<()
         for spec in realm.resolvers.iter().filter(|spec| !is_local_admin_resolver(spec)) {
             let is_known = before.admin_resolvers().contains(spec)
                 || cx.renamed_resolvers.contains_key(name_of(spec))
-                || cx.migrates_administrators;
+                || cx.intent == Intent::Migration;
             if opens || !is_known {
                 return Err(refusal(scope, &Holder::Resolver(name_of(spec).to_owned())));
             }

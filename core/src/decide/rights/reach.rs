@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use tessera_texts::text;
 
 use super::{GrantedRealms, permission_denied};
-use crate::context::Context;
 use crate::context::view::TokenChange;
+use crate::context::{Context, Intent};
 use crate::decision::{Refusal, Stop};
 use crate::record::TokenV1;
 use crate::resolver::resolver_name::ADMIN_REALM;
@@ -85,7 +85,7 @@ pub(crate) fn check_widening(cx: &Context<'_>) -> Result<(), Stop> {
         let was_limited = before.is_some_and(|token| token.owner == after.owner && !token.realms.is_empty());
         let problem = if after.active && !was_active && after.realms.iter().any(is_placeholder) {
             text!(error_realm_token_serial_deleted, serial)
-        } else if was_limited && after.realms.is_empty() && !cx.may_clear_realms {
+        } else if was_limited && after.realms.is_empty() && !may_clear_realms(cx) {
             text!(error_token_serial_would_become, serial)
         } else {
             continue;
@@ -93,4 +93,11 @@ pub(crate) fn check_widening(cx: &Context<'_>) -> Result<(), Stop> {
         return Err(Refusal::Invalid(problem).into());
     }
     Ok(())
+}
+
+fn may_clear_realms(cx: &Context<'_>) -> bool {
+    if let Intent::Replacement(replaced) = &cx.intent {
+        return cx.view.untracked_state().stored_token(replaced).is_some_and(|token| token.realms.is_empty());
+    }
+    matches!(cx.intent, Intent::AllRealms | Intent::Undo)
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use tessera_texts::text;
 
 use crate::audit::reason::FailureReason;
-use crate::context::{Context, TokenIntent};
+use crate::context::{Context, Intent};
 use crate::decide::pin::{store_device_pin, store_pin};
 use crate::decide::protection::{self, unfamiliar};
 use crate::decide::rights::token_selection::audit_serials;
@@ -97,7 +97,7 @@ impl SelfServiceAction for ChangeToken {
             session.require_recent_mfa(cx)?;
         }
         if matches!(self.change, Change::Delete | Change::Unassign(_)) {
-            cx.intent = TokenIntent::Removal;
+            cx.intent = Intent::Removal;
         }
         let mut changed = Vec::new();
         for (serial, token) in tokens {

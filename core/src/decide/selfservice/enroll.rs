@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tessera_texts::text;
 
 use super::rights;
-use crate::context::{Context, TokenIntent};
+use crate::context::{Context, Intent};
 use crate::decide::directory::user::{KnownUser, non_empty};
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::grant::Evidence;
@@ -208,7 +208,7 @@ fn begin(
         cx.view.delete(Key::Token(serial.clone()));
     }
     if let Some(first) = old_serials.first() {
-        cx.intent = TokenIntent::Replacement(first.clone());
+        cx.intent = Intent::Replacement(first.clone());
         session.authorize_writes(cx, session.proof.clone())?;
     }
     let enrolled = init.enroll_for_user(cx, &session.user)?;

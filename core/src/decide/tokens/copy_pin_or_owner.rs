@@ -1,7 +1,7 @@
 //! `admin/copyTokenPin` and `admin/copyTokenUser`: copy the PIN or the owner of one token to another.
 
 use super::losttoken::copy_pin;
-use crate::context::{Context, Request};
+use crate::context::{Context, Intent, Request};
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
@@ -56,7 +56,7 @@ impl Request for CopyUser {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let [from, to] = self.0.serials(cx, &admin::COPY_TOKEN_USER)?;
         let source = cx.existing_token(&from)?;
-        cx.may_clear_realms = true;
+        cx.intent = Intent::AllRealms;
         change_token(cx, &to, |token| {
             token.owner.clone_from(&source.owner);
             token.realms.clone_from(&source.realms);

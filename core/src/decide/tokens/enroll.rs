@@ -9,7 +9,7 @@ use super::enrollment_policies::{
     EnrollmentScope, PinStorage, app_labels, check_owner_limits, check_realm_limits, random_pin, stored_pin,
 };
 use super::verify_enrollment;
-use crate::context::{Context, CounterRule, Request};
+use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{KnownUser, identify_user, queue_key};
 use crate::decide::pin::store_device_pin;
@@ -51,7 +51,7 @@ impl Request for Init {
     fn decide(&self, cx: &mut Context<'_>) -> Result<EnrolledToken, Stop> {
         let token_type = self.audited_type(cx)?;
         let resets_counter = self.reset_counter || cx.view.configuration().settings.init_resets_counter();
-        cx.counter_rule = if resets_counter { CounterRule::Reset } else { CounterRule::Enroll };
+        cx.intent = if resets_counter { Intent::CounterReset } else { Intent::Enrollment };
         let identified = identify_user(cx, &self.user)?;
         let serial = self.serial(cx, token_type)?;
         cx.audit.serial = serial.as_str().into();

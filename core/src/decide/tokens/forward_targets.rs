@@ -3,14 +3,14 @@
 use tessera_texts::text;
 
 use crate::context::view::TokenChange;
-use crate::context::{Context, TokenIntent};
+use crate::context::{Context, Intent};
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decision::Refusal;
 
 /// Fails if a forward token's target is created again or gets a new owner, unless that is the forward token's own. It
 /// makes no difference whether the forward token is disabled. A removed one guards nothing, so no undo restores it.
 pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Refusal> {
-    if matches!(cx.intent, TokenIntent::Undo | TokenIntent::Move) {
+    if matches!(cx.intent, Intent::Undo | Intent::Move(_)) {
         return Ok(());
     }
     let forwards = ForwardTokens::default();

@@ -22,7 +22,7 @@ use crate::algo::seed::key_bytes;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::audit::detail::format_token_count;
-use crate::context::{Context, CounterRule, Request};
+use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::UserParams;
 use crate::decide::otp_key::is_same_seed;
@@ -150,7 +150,7 @@ impl Request for ImportBatch {
         if import.is_empty() {
             return Err(permission_denied(admin::IMPORT.name, "any realm"));
         }
-        cx.counter_rule = if self.resets_counters { CounterRule::Reset } else { CounterRule::Import };
+        cx.intent = if self.resets_counters { Intent::CounterReset } else { Intent::Import };
         let realm = self.target(cx, &import)?;
         let rights = Rights { import: &import, assign_realms: &granted_realms(cx, &[admin::ASSIGN.name])? };
         let owners = ResolvedOwners::resolve(cx, &self.rows, self.realm.as_ref(), &rights)?;

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use self::archive::{Archive, Holder};
 use crate::context::view::TokenChange;
-use crate::context::{Context, CounterRule};
+use crate::context::{Context, Intent};
 use crate::decide::directory::known_logins::{accounts_named, looked_up_users, recorded_login};
 use crate::decide::otp_key::{KeyDigest, OtpKeys};
 use crate::decide::rights::device_routes::{OWNED_TOKENS_MAX, duplicates_of};
@@ -39,7 +39,8 @@ struct Arrival {
 
 /// Adjusts the counters of the tokens that the current request writes, and of their duplicates.
 pub(crate) fn follow_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
-    if cx.counter_rule == CounterRule::Unaffected {
+    // These rewrite tokens in bulk, and no key changes hands.
+    if matches!(cx.intent, Intent::Move(_) | Intent::Restore) {
         return Ok(());
     }
     let (mut archive, mut arrivals) = (Archive::default(), Vec::new());
@@ -127,13 +128,12 @@ impl Arrival {
         login: Option<&str>,
     ) -> Result<(), Stop> {
         let Self { serial, token, keys, has_new_keys, used } = self;
-        let rule = cx.counter_rule;
-        let starts_over = rule == CounterRule::Reset || (rule == CounterRule::Enroll && keys.is_test_key);
+        let is_import = matches!(cx.intent, Intent::Import | Intent::Migration);
+        let starts_over =
+            cx.intent == Intent::CounterReset || (cx.intent == Intent::Enrollment && keys.is_test_key);
         let mut holders = Holder::all(&serial, &token, login, &keys);
         holders.push(Holder::Bulk);
-        holders.retain(|holder| {
-            *holder != Holder::Anyone || starts_over || (rule == CounterRule::Import && has_new_keys)
-        });
+        holders.retain(|holder| *holder != Holder::Anyone || starts_over || (is_import && has_new_keys));
 
         let mut usage = Arc::unwrap_or_clone(cx.view.usage(&serial));
         let mut is_behind = advance(&token, &keys, &mut usage, &used);
@@ -146,7 +146,7 @@ impl Arrival {
             archive.forget(cx, &holders, &keys)?;
             cx.note(&format!("counter reset from {}: used OTPs are valid again", usage.next_counter));
         } else if is_behind {
-            if rule == CounterRule::Enroll {
+            if cx.intent == Intent::Enrollment {
                 cx.note(&format!(
                     "this seed was used before; its counter continues at {}",
                     usage.next_counter

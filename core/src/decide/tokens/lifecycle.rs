@@ -19,7 +19,7 @@ use super::revocation::user::revoke_access;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::undo_journal;
 use super::verify_enrollment::activate;
-use crate::context::{Context, Request, TokenIntent};
+use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
 use crate::decide::person::{departure, required};
@@ -120,7 +120,7 @@ impl Request for Remove {
         for serial in &serials {
             remove_token(cx, serial);
         }
-        cx.intent = TokenIntent::Removal;
+        cx.intent = Intent::Removal;
         undo_journal::record_with_invitations(cx, UndoAction::Remove, &serials);
         cx.audit.success = !serials.is_empty();
         let mut user_change = None;
@@ -274,7 +274,7 @@ impl Request for Assign {
         }
         match &owner {
             Some(user) => subject::follow_assignment(cx, user),
-            None => cx.intent = TokenIntent::Removal,
+            None => cx.intent = Intent::Removal,
         }
         undo_journal::record(cx, UndoAction::Reassign);
         cx.audit.success = true;
@@ -346,7 +346,7 @@ impl Request for Unassign {
             token.pin = pin.unwrap_or_else(|| token.pin.clone());
         });
         clear_failures(cx, &serial);
-        cx.intent = TokenIntent::Removal;
+        cx.intent = Intent::Removal;
         undo_journal::record_with_invitations(cx, UndoAction::Unassign, &[serial]);
         cx.audit.success = true;
         Ok(())

@@ -17,7 +17,7 @@ use super::enroll::{load_draft, store};
 use super::enrollment_policies::EnrollmentScope;
 use super::lost_device;
 use super::verify_enrollment::is_unverified;
-use crate::context::{Context, Request, TokenIntent};
+use crate::context::{Context, Intent, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
 use crate::decide::person::factor::has_completed_enrollment;
 use crate::decide::rights::require_permission_for_tokens;
@@ -148,7 +148,7 @@ impl Request for LostToken {
         // This comes first, because `also` may name the earlier replacement that is about to be renewed.
         let revoked = lost_device::revoke_all(cx, &lost_serial, &self.also)?;
         let methods = method_names(cx, &revoked);
-        cx.intent = TokenIntent::Replacement(lost_serial.clone());
+        cx.intent = Intent::Replacement(lost_serial.clone());
         let pin = if copies_pin { Some(copy_pin(cx, &lost_serial, &lost, &serial)?) } else { None };
         replace(cx, &serial, &lost, token_type, &init, |token| {
             token.description = format!("temporary replacement for {lost_serial}").into();
@@ -300,7 +300,6 @@ fn replace(
     token_type.rules().enroll(cx, init, &mut draft)?;
     draft.token.owner.clone_from(&lost.owner);
     draft.token.realms.clone_from(&lost.realms);
-    cx.may_clear_realms = true;
     draft.usage.count_auth_success = None;
     change(&mut draft.token);
     store(cx, draft)?;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::revocation::{has_new_credential, is_enrolled};
-use crate::context::Context;
 use crate::context::view::TokenChange;
+use crate::context::{Context, Intent, Move};
 use crate::decide::messages::notice_queue::{self, Priority};
 use crate::decide::messages::notifications::may_notify;
 use crate::decide::policy_lookup::realm_of_owner;
@@ -27,7 +27,10 @@ type Occurrence = (TokenEvent, Serial, Arc<TokenV1>);
 
 /// Queues one notice per owner and kind of change. Reads nothing for a successful login that changes no token.
 pub(crate) fn notify_owners(cx: &mut Context<'_>) {
-    if !cx.notifies_owners {
+    // After the deletion of a realm, a notice for each owner would not fit into the transaction.
+    if matches!(cx.intent, Intent::Migration | Intent::Move(Move::Tokens | Move::ReplacedResolver))
+        || cx.view.written_keys().any(|key| matches!(key, Key::Realm(_)) && cx.view.peek(key).is_none())
+    {
         return;
     }
     let changes = cx.view.token_changes().into_iter().flat_map(|change| classify(cx, change));

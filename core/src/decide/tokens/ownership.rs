@@ -2,7 +2,7 @@
 //!
 //! The login tells the owner from the next holder of a reusable ID, and identifies namesakes and moved users when the
 //! directory cannot. The records are derived from a decision's writes. An owner who loses their last token keeps needing
-//! one, unless the request states a `TokenIntent` that says otherwise.
+//! one, unless the request states an `Intent` that says otherwise.
 
 pub(crate) mod changes;
 pub mod owner_logins;

@@ -3,7 +3,7 @@
 
 use super::pending::EnrollmentOrigin;
 use crate::context::view::TokenChange;
-use crate::context::{Context, TokenIntent};
+use crate::context::{Context, Intent};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decide::stored::sessions;
@@ -82,7 +82,7 @@ fn record(cx: &mut Context<'_>, serial: &Serial, standing: Standing) {
 pub(crate) fn follow_writes(cx: &mut Context<'_>) {
     for TokenChange { serial, before, after } in cx.view.token_changes() {
         let Some(after) = after.filter(|token| token.credential_id().is_some()) else { continue };
-        let is_restored = before.is_none() && cx.intent == TokenIntent::Undo;
+        let is_restored = before.is_none() && cx.intent == Intent::Undo;
         if is_restored || cx.view.is_written(&Key::MigratedToken(serial.clone())) {
             continue;
         }
@@ -93,7 +93,7 @@ pub(crate) fn follow_writes(cx: &mut Context<'_>) {
                 None => before.is_some_and(|token| EnrollmentOrigin::Login.is_origin_of(token)),
             };
             record(cx, &serial, if is_shown { Standing::User } else { Standing::None });
-        } else if before.is_some_and(|token| token.owner != after.owner) && cx.intent != TokenIntent::Move {
+        } else if before.is_some_and(|token| token.owner != after.owner) && !cx.intent.is_move() {
             record(cx, &serial, Standing::None);
         }
     }

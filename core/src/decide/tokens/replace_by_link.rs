@@ -5,7 +5,7 @@ use tessera_texts::text;
 use super::enrollment_link::{Invitation, Invite};
 use super::lost_device;
 use super::losttoken::copy_pin;
-use crate::context::{Context, Request, TokenIntent};
+use crate::context::{Context, Intent, Request};
 use crate::decide::directory::user::UserParams;
 use crate::decide::policy_lookup::resolve_owner_or_fail;
 use crate::decide::rights::reach::Reach;
@@ -78,7 +78,7 @@ impl Request for ReplaceByLink {
             let pin = copy_pin(cx, serial, &lost, &invitation.serial)?;
             change_token(cx, &invitation.serial, |token| token.pin = pin);
         }
-        cx.intent = TokenIntent::Replacement(serial.clone());
+        cx.intent = Intent::Replacement(serial.clone());
         serials.push(invitation.serial.clone());
         audit_serials(cx, &serials);
         Ok(invitation)

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use super::undo_journal;
-use crate::context::{Context, Request, TokenIntent};
+use crate::context::{Context, Intent, Request};
 use crate::decide::directory::user::{UserParams, queue_key};
 use crate::decide::rights::permitted_token;
 use crate::decide::stored::tokens::change_token;
@@ -41,7 +41,7 @@ impl Request for SetTokenRealms {
         realms.dedup();
         let token = permitted_token(cx, &admin::MANAGE_TOKEN, &serial)?;
         // A misspelled realm must not mean all realms.
-        cx.may_clear_realms = requested.split(',').all(|name| matches!(name.trim(), "" | "*" | NO_REALM));
+        let means_all = requested.split(',').all(|name| matches!(name.trim(), "" | "*" | NO_REALM));
         let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
         cx.audit.realm = names.join(",").into();
         if token.active {
@@ -50,7 +50,7 @@ impl Request for SetTokenRealms {
             let scope = EnrollmentScope::for_token(cx, &token)?;
             check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &added_realms)?;
         }
-        cx.intent = TokenIntent::Removal;
+        cx.intent = if means_all && realms.is_empty() { Intent::AllRealms } else { Intent::Removal };
         change_token(cx, &serial, |token| token.realms = realms);
         undo_journal::record(cx, UndoAction::SetRealms);
         cx.audit.success = true;

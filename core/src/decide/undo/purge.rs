@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use tessera_texts::text;
 
 use super::eligibility::protected_serials;
-use crate::context::{Context, Request, TokenIntent};
+use crate::context::{Context, Intent, Request};
 use crate::decide::rights::token_selection::{audit_realms, audit_tokens};
 use crate::decide::rights::{granted_realms, permission_denied, require_permission_for_tokens};
 use crate::decide::stored::tokens::remove_token;
@@ -62,7 +62,7 @@ impl Request for Purge {
         {
             return Err(permission_denied(admin::REMOVE.name, &format!("token {serial}")));
         }
-        cx.intent = TokenIntent::Removal;
+        cx.intent = Intent::Removal;
         audit_tokens(cx, serials)?;
         match last_state {
             Some(entry) => audit_realms(&mut cx.audit, &entry.token),

@@ -11,7 +11,7 @@ use super::outcome::{SkipReason, TokenOutcome};
 use super::permissions::Permissions;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
-use crate::context::{Context, Request, TokenIntent};
+use crate::context::{Context, Intent, Request};
 use crate::decide::directory::known_logins::recorded_login;
 use crate::decide::directory::users_by_id;
 use crate::decide::person;
@@ -66,11 +66,10 @@ impl Request for RestoreTokens {
         if !self.filter.is_specific() {
             return Err(Refusal::Usage("operation, serial, or administrator and since").into());
         }
-        cx.may_clear_realms = true;
         let batch = self.next_batch(cx, &permissions)?;
         let logins = logins_of(cx, &batch.former_owners)?;
         let mut eligibility = Eligibility::load(cx, &permissions, &batch.serials, &batch.former_owners)?;
-        cx.intent = TokenIntent::Undo;
+        cx.intent = Intent::Undo;
         let mut tokens = Vec::new();
         for serial in &batch.serials {
             tokens.extend(self.restore_token(cx, &mut eligibility, serial, &logins)?);

@@ -211,8 +211,6 @@ impl Request for DelRealm {
         if count > SMALL_REALM_MAX {
             cx.acquire_permit(LongList::Tokens, None)?;
         }
-        // A notice for each owner would not fit into the transaction.
-        cx.notifies_owners = false;
         let (placeholder, mut disabled) = (placeholder_for(&name), 0_usize);
         for serial in serials(cx.view.index(&members)) {
             let Some(mut token) = cx.view.token(&serial).map(Arc::unwrap_or_clone) else { continue };

@@ -2,7 +2,7 @@
 
 use super::correction::Correction;
 use super::{ImportOutcome, ImportTarget, used_otps};
-use crate::context::{Context, CounterRule};
+use crate::context::{Context, Intent};
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::rights::granted_realms;
 use crate::decide::tokens::enroll::store;
@@ -37,8 +37,7 @@ pub(super) fn reimport(
 ) -> Result<ImportOutcome, Stop> {
     let correction = Correction::between(stored, &draft.token, &row.token);
     let (old, in_file) = (cx.view.usage(&draft.serial).next_counter, row.counter.unwrap_or(0));
-    let resets =
-        cx.counter_rule == CounterRule::Reset && stored.token_type == TokenType::Hmac && in_file < old;
+    let resets = cx.intent == Intent::CounterReset && stored.token_type == TokenType::Hmac && in_file < old;
     let reset = resets.then(|| format!("counter reset from {old} to {in_file}"));
     if correction.is_none() && reset.is_none() {
         // Used OTPs become invalid even if the row fails.

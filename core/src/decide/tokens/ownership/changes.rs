@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{store, stored};
 use crate::context::view::TokenChange;
-use crate::context::{Context, TokenIntent};
+use crate::context::{Context, Intent};
 use crate::decide::directory::known_logins::{looked_up_users, recorded_login};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::realms_of;
@@ -43,7 +43,7 @@ pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
         let login = entry.map(|entry| to_nfc(&entry.login).to_lowercase());
         let accounts = Person::recorded(cx, &owner, login.as_deref().unwrap_or_default());
         let mut factors = stored_factors(cx, accounts);
-        if !gained.is_empty() && cx.intent != TokenIntent::Undo {
+        if !gained.is_empty() && cx.intent != Intent::Undo {
             subject::follow_new_token(cx, &[&owner], entry.map(|entry| &**entry));
         }
         for change in gained {
@@ -87,7 +87,7 @@ fn group_by_owner(cx: &mut Context<'_>, changes: &[TokenChange]) -> BTreeMap<Own
     for change @ TokenChange { serial, before, after } in changes {
         let (mut is_gained, mut lost) = (true, before.clone().filter(|token| is_factor(token)));
         if let (Some(before), Some(after)) = (before, after)
-            && (before.owner == after.owner || cx.intent == TokenIntent::Move)
+            && (before.owner == after.owner || cx.intent.is_move())
         {
             is_gained =
                 (is_factor(after) && !is_factor(before)) || has_new_credential(cx, serial, before, after);
@@ -111,8 +111,8 @@ fn group_by_owner(cx: &mut Context<'_>, changes: &[TokenChange]) -> BTreeMap<Own
 
 /// Returns the token with only the realms that it leaves as a side effect, for example of an import.
 fn in_left_realms(cx: &mut Context<'_>, before: &TokenV1, after: &TokenV1) -> Option<Arc<TokenV1>> {
-    let is_side_effect = matches!(cx.intent, TokenIntent::Unstated | TokenIntent::Replacement(_));
-    if !is_side_effect || after.realms.is_empty() || before.realms == after.realms {
+    let is_on_purpose = matches!(cx.intent, Intent::Removal | Intent::Undo | Intent::Move(_));
+    if is_on_purpose || after.realms.is_empty() || before.realms == after.realms {
         return None;
     }
     let mut realms = realms_of_token(cx, before);
@@ -126,20 +126,21 @@ fn new_record(cx: &mut Context<'_>, change: &TokenChange, login: Option<&str>) -
     let same_owner =
         before.as_ref().zip(after.as_ref()).filter(|(before, after)| before.owner == after.owner);
     let own = stored(cx, serial)
-        .filter(|own| same_owner.is_some() || (cx.intent == TokenIntent::Undo && own.expires_at.is_some()));
+        .filter(|own| same_owner.is_some() || (cx.intent == Intent::Undo && own.expires_at.is_some()));
     let caller = cx.facts.caller;
     // A service account that relays a login does not vouch for the user.
     let is_by_owner = cx.session.is_some()
         || !cx.subjects.is_empty()
         || (caller.administrator.is_none() && !caller.is_internal());
-    let inherited = match cx.intent.clone() {
+    if cx.intent == Intent::Undo {
         // If another user has had the token since, its issuer is no longer known.
-        TokenIntent::Undo => {
-            let own = own.unwrap_or_else(|| TokenTrustV1::new(TokenIssuer::Password, login.map(Into::into)));
-            return TokenTrustV1 { expires_at: None, ..own };
-        }
-        TokenIntent::Replacement(replaced) => stored(cx, &replaced).filter(|_| may_inherit(cx, &replaced)),
-        TokenIntent::Unstated | TokenIntent::Removal | TokenIntent::Move => own.clone(),
+        let own = own.unwrap_or_else(|| TokenTrustV1::new(TokenIssuer::Password, login.map(Into::into)));
+        return TokenTrustV1 { expires_at: None, ..own };
+    }
+    let inherited = if let Intent::Replacement(replaced) = cx.intent.clone() {
+        stored(cx, &replaced).filter(|_| may_inherit(cx, &replaced))
+    } else {
+        own.clone()
     };
     let issuer = if is_by_owner { TokenIssuer::Password } else { TokenIssuer::Administrator };
     let (issuer, former) = inherited.map_or((issuer, None), |record| (record.issuer, record.login));
@@ -165,21 +166,19 @@ fn record_losses(
     login: Option<&str>,
     may_look_up: bool,
 ) -> Result<(), Stop> {
-    if lost.is_empty() || cx.intent == TokenIntent::Undo {
+    if lost.is_empty() || cx.intent == Intent::Undo {
         return Ok(());
     }
     let serials: BTreeSet<&Serial> = lost.iter().map(|(serial, _)| serial).collect();
     let mut realms: BTreeSet<RealmName> =
         lost.iter().flat_map(|(_, token)| realms_of_token(cx, token)).collect();
-    if cx.intent != TokenIntent::Removal
-        && lost.iter().any(|(_, token)| token.realms.is_empty() && token.active)
-    {
+    if cx.intent != Intent::Removal && lost.iter().any(|(_, token)| token.realms.is_empty() && token.active) {
         realms.extend(coverage::implied_realms(cx, owner));
     }
     for (serial, token) in factors {
         if !realms.is_empty() && !serials.contains(serial) {
             // Two concurrent losses must not each rely on the other's token. Deliberate removals then merely lift nothing.
-            if cx.intent != TokenIntent::Removal {
+            if cx.intent != Intent::Removal {
                 cx.view.token(serial);
             }
             let covered = realms_of_token(cx, token);
@@ -188,14 +187,14 @@ fn record_losses(
     }
     let recorded = serials.iter().find_map(|serial| recorded_login(cx, serial));
     let login = login.or(recorded.as_deref()).unwrap_or_default();
-    if cx.intent == TokenIntent::Removal {
+    if cx.intent == Intent::Removal {
         required::remember(cx, owner, login);
     }
     let realms = Vec::from_iter(realms);
     if realms.is_empty() {
         return Ok(());
     }
-    if cx.intent == TokenIntent::Removal {
+    if cx.intent == Intent::Removal {
         required::lift(cx, owner, login, &realms, may_look_up)?;
     } else {
         required::update(cx, owner, login, |required| required.removed_in.extend(realms));

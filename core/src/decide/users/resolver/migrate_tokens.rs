@@ -8,7 +8,7 @@ use tessera_texts::text;
 
 use super::link_accounts::{UserIdMap, link_moved, link_unmatched};
 use super::{ResolverView, application_groups};
-use crate::context::{Context, CounterRule, Request, TokenIntent};
+use crate::context::{Context, Intent, Move, Request};
 use crate::decide::directory::outage::truncation;
 use crate::decide::directory::subject;
 use crate::decide::directory::{resolver_history, resolver_ref, search_resolver};
@@ -43,6 +43,7 @@ pub(super) fn move_tokens(
     from: &ResolverSpec,
     to: &ResolverSpec,
     ids: Option<&UserIdMap>,
+    kind: Move,
 ) -> Result<MoveCounts, Stop> {
     // Depend on the token index of each of the resolver's realms, so that a concurrent assignment causes a conflict and
     // this decision is retried.
@@ -66,7 +67,6 @@ pub(super) fn move_tokens(
         let text = text!(error_cannot_reassign_more_than, tokens_max);
         return Err(Refusal::Conflict(text).into());
     }
-    cx.counter_rule = CounterRule::Unaffected;
     let moved = MoveCounts { tokens: moving.len(), total };
     // A token without a realm works in all realms of its owner's resolver, and must not gain those of the new one.
     let [old_realms, new_realms] =
@@ -75,7 +75,7 @@ pub(super) fn move_tokens(
     let mut former_realms = resolver_history::realms_served(cx, from);
     former_realms.retain(|realm| old_realms.contains(realm) || new_realms.contains(realm));
     let gains_realms = new_realms.iter().any(|realm| !former_realms.contains(realm));
-    cx.intent = TokenIntent::Move;
+    cx.intent = Intent::Move(kind);
     let new_account = |Owner { resolver, user_id }: &Owner| {
         let user_id = ids.map_or(Some(user_id), |ids| ids.get(user_id))?.clone();
         (resolver == from).then(|| Owner { resolver: to.clone(), user_id })
@@ -182,7 +182,6 @@ impl MoveRequest {
     pub(super) fn new(cx: &mut Context<'_>, from: Option<&str>, to: Option<&str>) -> Result<Self, Stop> {
         require(cx, &access::MIGRATE_RESOLVER)?;
         require_system_right(cx, SystemRight::Write)?;
-        cx.notifies_owners = false;
         let (from, from_view) = find_resolver(cx, from, "from")?;
         let (to, to_view) = find_resolver(cx, to, "to")?;
         if from.spec == to.spec {
@@ -205,7 +204,7 @@ impl MoveRequest {
     pub(super) fn move_users(&self, cx: &mut Context<'_>, ids: &UserIdMap) -> Result<MovedUsers, Stop> {
         let Self { from, to, .. } = self;
         move_subjects(cx, from, &to.spec, ids)?;
-        let counts = move_tokens(cx, &from.spec, &to.spec, Some(ids))?;
+        let counts = move_tokens(cx, &from.spec, &to.spec, Some(ids), Move::Tokens)?;
         let users = search_resolver(cx, to, &[])?.needed_to("compare users")?;
         required::update_moved_logins(cx, &users);
         let old_users = search_resolver(cx, from, &[])?.needed_to("compare users")?;

@@ -14,7 +14,7 @@ pub use self::differences::Difference;
 use self::differences::{Comparison, Restriction};
 use super::link_accounts::UserIdMap;
 use super::migrate_tokens::{Case, MoveRequest, MovedUsers};
-use crate::context::{Context, Request};
+use crate::context::{Context, Intent, Move, Request};
 use crate::decide::admins::roles;
 use crate::decide::directory::resolver_history;
 use crate::decide::rights::require_all_rights;
@@ -123,7 +123,8 @@ impl Request for ReplaceResolver {
             done.tokens,
             done.tokens_left
         ));
-        (cx.audit.success, cx.is_preview, cx.revokes_sessions) = (true, self.dry_run, false);
+        (cx.audit.success, cx.is_preview) = (true, self.dry_run);
+        cx.intent = Intent::Move(Move::ReplacedResolver);
         Ok(done)
     }
 }

@@ -13,7 +13,7 @@ use super::parameters::{
 use super::{application_groups, is_valid_name, required};
 use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::configuration::fields::transport::keep_sql_mode;
-use crate::context::{Context, Request};
+use crate::context::{Context, Move, Request};
 use crate::decide::admins::roles;
 use crate::decide::directory::{resolver_history, subject};
 use crate::decide::stored::settings::{mark_modified, remove_setting};
@@ -81,7 +81,7 @@ impl Request for SetResolver {
                 move_subjects(cx, &before, &old_spec, ids)?;
             }
             if old_name != name || ids.is_some() {
-                move_tokens(cx, &old_spec, &spec, ids.as_ref())?;
+                move_tokens(cx, &old_spec, &spec, ids.as_ref(), Move::EditedResolver)?;
                 roles::bindings::follow_resolver(cx, old_name.as_str(), name.as_str(), ids.as_ref());
             }
             if let Some(ids) = &ids {
