@@ -10,7 +10,9 @@ pub mod auth_context;
 pub mod challenge;
 pub mod cluster;
 pub mod config;
+pub mod diagnosis;
 pub mod directory;
+pub mod enrollment;
 #[cfg(test)]
 pub(crate) mod fixtures;
 pub(crate) mod foreign_pin;
@@ -150,8 +152,8 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
 
     // These complete the written tokens.
     tokens::lost_device::unmark_enabled_tokens(cx);
-    tokens::passkey_standing::follow_writes(cx);
-    tokens::key_counters::follow_writes(cx)?;
+    enrollment::passkey_standing::follow_writes(cx);
+    enrollment::key_counters::follow_writes(cx)?;
 
     // Removing an account ends its roles. The lockout guard, the setup tokens and the history must see that.
     admins::roles::bindings::end_with_accounts(cx);

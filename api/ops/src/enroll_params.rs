@@ -4,7 +4,7 @@ use std::iter;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::params::{Params, invalid_param};
-use tessera_core::decide::tokens::enroll::EnrolledToken;
+use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{

@@ -80,6 +80,35 @@ fn no_crate_has_an_import_cycle() {
     assert!(found.is_empty(), "import cycles; move what both sides need into a file of its own: {found:#?}");
 }
 
+/// What decides who gets in can be read without any of the administration. See the table in `ARCHITECTURE.md`.
+#[test]
+fn a_login_sits_below_administration() {
+    const ALLOWED: &str =
+        "auth_context challenge directory enrollment foreign_pin login messages otp_key password person
+        pin policy_lookup protection rights sealed_fields stored token_holder usage";
+    let is_allowed = |area: &String| ALLOWED.split_whitespace().any(|allowed| allowed == area);
+    let area = |module: &[String]| module.get(1).filter(|_| module[0] == "decide").cloned();
+    let imports = imports::read(&sources(&packages()["tessera-core"]));
+    // An import may also lead back into `decide` through another module, such as a token type.
+    let importers = imports.iter().map(|(from, _)| from);
+    let mut pending: Vec<_> = importers.filter(|from| area(from).as_ref().is_some_and(is_allowed)).collect();
+    let (mut seen, mut upward) = (BTreeSet::new(), Vec::new());
+    while let Some(module) = pending.pop() {
+        if !seen.insert(module) {
+            continue;
+        }
+        for (_, to) in imports.iter().filter(|(from, _)| from == module) {
+            if area(to).as_ref().is_none_or(is_allowed) {
+                pending.push(to);
+            } else {
+                upward.push(format!("{} imports {}", module.join("::"), to.join("::")));
+            }
+        }
+    }
+    assert!(seen.len() > 200, "only {} modules were found", seen.len());
+    assert!(upward.is_empty(), "move what a login needs below it: {upward:#?}");
+}
+
 #[test]
 fn core_uses_only_allowed_dependencies() {
     // The operations in `tessera-proto` derive the options of commands, but core uses only their fields.

@@ -6,7 +6,7 @@ use tessera_client::DiagnosedToken;
 use tessera_client::{Client, Diagnosis, ExpectedLogin, LastLogin, UnfamiliarFailures, UserRef};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
-use tessera_core::decide::login::diagnosis::DiagnosisReason as Reason;
+use tessera_core::decide::diagnosis::DiagnosisReason as Reason;
 use tessera_core::decide::tokens::state::TokenState;
 
 use super::person;

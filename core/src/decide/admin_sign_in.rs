@@ -11,7 +11,7 @@ use super::admins::session::{AuthenticatedAdmin, admit_without_password};
 use super::admins::stored_session::check_live;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::login::admin_mfa::find_administrator;
+use crate::decide::admins::mfa::find_administrator;
 use crate::decide::login::grant::Evidence;
 use crate::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyChallenge};
 use crate::decide::selfservice::session::{SelfServiceAction, Session};

@@ -4,6 +4,7 @@ pub mod api_key;
 pub mod audit_access;
 mod common_passwords;
 pub mod local_accounts;
+pub mod mfa;
 pub mod own_password;
 pub mod own_permissions;
 pub mod recovery;

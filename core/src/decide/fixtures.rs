@@ -93,7 +93,7 @@ pub(crate) fn add_admins(state: &mut TestState) {
     state.put(Key::Realm(RealmName::from(ADMIN_REALM)), Record::Realm(Arc::new(realm)));
     let password = state.keyring.seal(Purpose::Administrator, "root", b"hash of toor", [1; 12]).unwrap();
     state.put(Key::Admin(AdminLogin::from("root")), Record::Admin(Arc::new(AdminV1 { password })));
-    state.put(Key::AdminRecovery("root".into()), super::admins::token_requirement::FIRST_OWNER);
+    state.put(Key::AdminRecovery("root".into()), super::person::administrator::FIRST_OWNER);
 }
 
 /// Returns a test state with the standard users and the administrator `root`.

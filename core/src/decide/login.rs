@@ -7,7 +7,6 @@
 //! 3. Add a step to the model test in `core/tests/it/policies/guards/model/`.
 
 pub(crate) mod admin_factors;
-pub mod admin_mfa;
 pub mod ambiguous_encoding;
 pub(crate) mod application;
 pub(crate) mod attempt;
@@ -20,7 +19,6 @@ mod chap;
 mod check_request;
 mod credential;
 pub mod detail;
-pub mod diagnosis;
 pub mod dry_run;
 pub(crate) mod expired_tokens;
 pub(crate) mod forward_learn;

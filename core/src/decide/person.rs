@@ -6,6 +6,7 @@
 
 pub(crate) mod account_status;
 pub mod accounts;
+pub(crate) mod administrator;
 pub(crate) mod block;
 pub(crate) mod coverage;
 pub mod departure;

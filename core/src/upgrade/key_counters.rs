@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use super::batch::Batch;
 use crate::context::Context;
+use crate::decide::enrollment::key_counters::archive::{Archive, Holder};
+use crate::decide::enrollment::key_counters::{advance_duplicates, counters_of};
 use crate::decide::otp_key::OtpKeys;
-use crate::decide::tokens::key_counters::archive::{Archive, Holder};
-use crate::decide::tokens::key_counters::{advance_duplicates, counters_of};
 use crate::decision::Stop;
 use crate::record::{IndexKey, Key, Record, UsedOtpsV1};
 use crate::state::StateRead;

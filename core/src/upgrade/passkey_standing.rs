@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::batch::Batch;
 use crate::context::Context;
-use crate::decide::tokens::passkey_standing::{PASSWORD_SHOWN_KEY, Standing};
+use crate::decide::enrollment::passkey_standing::{PASSWORD_SHOWN_KEY, Standing};
 use crate::decision::Stop;
 use crate::record::{IndexKey, InfoValue, Key, Record, TokenIssuer, TokenType, TokenV1, UndoEntryV1};
 use crate::state::StateRead;

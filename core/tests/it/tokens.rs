@@ -1,11 +1,11 @@
 //! Test helpers for enrolling and using tokens.
 
 use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
 use tessera_core::decide::login::validate::{Check, CheckSerial, Verdict};
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::provider::{ProviderParams, SetProvider};
-use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decide::tokens::import::Rows;
 use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decision::Refusal;

@@ -3,11 +3,11 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, svg_uri};
+use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decide::oidc::setup::FinishSetup;
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
-use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::EnrollmentDetail;

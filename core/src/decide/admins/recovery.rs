@@ -8,7 +8,6 @@ use tessera_texts::text;
 use super::local_accounts::{put_admin, release_credentials, validate_admin_login, validate_password};
 use super::roles;
 use super::set_audit_user;
-use super::token_requirement::{FIRST_OWNER, awaits_first_token};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
@@ -18,7 +17,7 @@ use crate::record::{Key, PolicyV1, RealmV1, ResolverKind, key};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
-use crate::user::{Owner, Serial};
+use crate::user::Serial;
 
 const GRACE_SECONDS: u64 = 3600;
 
@@ -90,11 +89,4 @@ fn make_owner(cx: &mut Context<'_>, login: &str) -> Result<(), Stop> {
         None,
         &[],
     )
-}
-
-/// Needs no precondition, because the period starts with a change to the account, which every sign-in reads.
-pub(crate) fn is_in_grace_period(cx: &Context<'_>, account: &Owner) -> bool {
-    let stored = || cx.view.untracked_state().stored(&Key::AdminRecovery(account.user_id.as_str().into()));
-    is_local_admin_resolver(&account.resolver)
-        && awaits_first_token(stored().filter(|end| *end != FIRST_OWNER).as_ref(), cx.facts.now)
 }

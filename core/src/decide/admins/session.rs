@@ -4,7 +4,6 @@ use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
 use super::local_accounts::{audit_name, put_admin};
-use super::recovery::is_in_grace_period;
 use super::roles::bindings::bind_at_sign_in;
 use super::{set_audit_user, stored_session};
 use crate::algo::foreign_hash::ForeignHash;
@@ -16,6 +15,7 @@ use crate::decide::directory::{outage, prefetch_login};
 use crate::decide::foreign_pin;
 use crate::decide::password::{self, has_encoding_errors};
 use crate::decide::person::account_status::{BlockReason, reported_restriction};
+use crate::decide::person::administrator::is_in_grace_period;
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
 use crate::decide::rights::grants::{lacks_role, local_account};
@@ -308,17 +308,6 @@ pub fn session_fingerprint(
     let hash = keyring.open(Purpose::Administrator, login, &admin.password).ok()?;
     let fingerprint = hmac_sha256(key, &[b"standing", &hash]);
     Some(HEXLOWER.encode(fingerprint.first_chunk::<8>()?))
-}
-
-/// Looks up an administrator in one resolver. Others may have a different user of the same name.
-pub(crate) fn find_account(
-    cx: &mut Context<'_>,
-    resolver: &ResolverSpec,
-    login: &str,
-) -> Result<Option<KnownUser>, Stop> {
-    let UserLookup::Entry(entry) = user_by_login(cx, resolver, login)? else { return Ok(None) };
-    let owner = entry.account_in(resolver);
-    Ok(Some(KnownUser::new(entry, owner, ADMIN_REALM.into(), login)))
 }
 
 /// Describes an administrator whose passkey has been granted a login in place of the password.

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use tessera_texts::text;
 
 use super::roles::store::resulting_policies;
-use super::token_requirement::{
-    NoDirectory, awaits_first_token, exemption, is_admin_token, is_self_enrolled,
-};
 use crate::context::Context;
 use crate::context::view::View;
+use crate::decide::person::administrator::{
+    NoDirectory, awaits_first_token, exemption, is_admin_token, is_self_enrolled,
+};
 use crate::decide::rights::grants::{local_account, local_admins, local_identity};
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::{Refusal, Stop};

@@ -5,7 +5,7 @@ use crate::decide::admins::local_accounts::{put_admin, reject_common_password};
 use super::audit_signing::generate_signing_secret;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::cluster_secret;
-use crate::decide::admins::token_requirement::FIRST_OWNER;
+use crate::decide::person::administrator::FIRST_OWNER;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decide::system::applications::SetApplication;

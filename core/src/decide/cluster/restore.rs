@@ -7,7 +7,7 @@ use super::audit_signing::generate_signing_secret;
 use super::bootstrap::KEY_CHECK;
 use super::unseen_otps;
 use crate::context::{Context, Request};
-use crate::decide::admins::token_requirement::FIRST_OWNER;
+use crate::decide::person::administrator::FIRST_OWNER;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApiKeyV1, Key, OnRestore, key};

@@ -7,7 +7,7 @@ use tessera_texts::text;
 
 use crate::configuration::Configuration;
 use crate::context::Context;
-use crate::decide::admins::token_requirement::exemption;
+use crate::decide::person::administrator::exemption;
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::local_admins;
 use crate::decide::system::applications::consistency::released_caller;

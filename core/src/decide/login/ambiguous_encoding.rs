@@ -12,7 +12,6 @@ use crate::audit::reason::FailureReason::{
 };
 use crate::context::login_origin::LoginObservations;
 use crate::context::{Context, Request};
-use crate::decide::admins::session::{AdminLogin, AdminLoginResult, ExplainedAdminLogin};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::password;
 use crate::decision::facts::Question;
@@ -71,26 +70,6 @@ impl Request for EitherReading<PrivacyideaCheck> {
     }
 }
 
-impl Request for EitherReading<ExplainedAdminLogin> {
-    type Reply = AdminLoginResult;
-
-    fn queue_key(&self) -> Option<String> {
-        self.request.queue_key()
-    }
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let Some(other) = &self.alternative else { return self.request.decide(cx) };
-        let is_match = |reply: &Self::Reply| matches!(reply, AdminLoginResult::Accepted(_));
-        decide_either(cx, [&self.request.0.password, other], is_match, |cx, password| {
-            ExplainedAdminLogin(AdminLogin {
-                login: self.request.0.login.clone(),
-                password: password.clone(),
-            })
-            .decide(cx)
-        })
-    }
-}
-
 /// A directory sees only the first reading, so its earlier answers choose that one.
 fn order_by_hints<'t>(
     cx: &mut Context<'_>,
@@ -103,7 +82,7 @@ fn order_by_hints<'t>(
 }
 
 /// Keeps the decision for the reading that gets further, and the first if neither does.
-fn decide_either<T>(
+pub(crate) fn decide_either<T>(
     cx: &mut Context<'_>,
     [first, second]: [&SecretText; 2],
     is_match: fn(&T) -> bool,

@@ -15,16 +15,16 @@ use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::TokenToChallenge;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::enrollment::draft::{new_draft, store};
+use crate::decide::enrollment::pending::EnrollmentOrigin;
+use crate::decide::enrollment::policies::{
+    EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, generate_email_pin, stored_pin,
+};
 use crate::decide::messages::compose::notification_provider;
 use crate::decide::messages::outbox::send_pin_email;
 use crate::decide::person::account_status;
 use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
-use crate::decide::tokens::enroll::{new_draft, store};
-use crate::decide::tokens::enrollment_policies::{
-    EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, generate_email_pin, stored_pin,
-};
-use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::Stop;
 use crate::policy::catalogue::access::AUTOENROLLMENT as NOTIFY_AUTOENROLLMENT;
 use crate::policy::catalogue::enrollment::AUTOENROLLMENT;

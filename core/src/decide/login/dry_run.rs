@@ -167,7 +167,7 @@ impl DryRun {
 
     /// Like [`Self::run`], but takes the address for the user's own, which may be blocked. Without any client, evaluates
     /// the user and the policies even if no caller has LinOTP's rules.
-    pub(super) fn diagnose(&self, cx: &mut Context<'_>) -> Result<Report, Stop> {
+    pub(crate) fn diagnose(&self, cx: &mut Context<'_>) -> Result<Report, Stop> {
         let configuration = cx.view.configuration();
         let mut login = SimulatedLogin::new(cx.view.untracked_state(), &configuration, cx.facts, self)?;
         if self.client == Client::default() {

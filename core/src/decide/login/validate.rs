@@ -30,9 +30,9 @@ use super::{application, autoassign, credential, forward_relay, push_only, token
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
+use crate::decide::person::factor::is_unverified;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::rights::token_selection::audit_realms;
-use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSH_WAIT;
 use crate::record::{EntryPoint, TokenType};

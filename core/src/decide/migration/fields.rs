@@ -5,7 +5,7 @@ use zeroize::Zeroizing;
 
 use super::source::{SourcePin, SourceToken};
 use crate::algo::foreign_hash::ForeignHash;
-use crate::decide::tokens::passkey_standing::PASSWORD_SHOWN_KEY;
+use crate::decide::enrollment::passkey_standing::PASSWORD_SHOWN_KEY;
 use crate::named_enum;
 use crate::record::{CREDENTIAL_ID, Fingerprint, InfoValue, MigratedTokenV1, Pin, TokenV1};
 use crate::secret::{KeyId, Keyring, Purpose, SealError, Sealed, constant_time_eq, hmac_sha256};

@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::context::Context;
+use crate::record::token_info::{LOST, REPLACED_METHODS};
 use crate::record::{
-    IndexKey, PAIRING_STATE_KEY, TokenHead, TokenType, TokenV1, UNVERIFIED_KEY, WAS_PAIRED_KEY, token_info,
+    IndexKey, PAIRING_STATE_KEY, TokenHead, TokenInfo, TokenType, TokenV1, UNVERIFIED_KEY, WAS_PAIRED_KEY,
+    token_info,
 };
 use crate::state::{StateRead, stored_tokens};
 use crate::user::{Owner, Serial};
@@ -53,12 +55,12 @@ fn head_awaits_setup(token: &TokenHead<'_>, lacks_device: impl FnOnce() -> bool)
 }
 
 pub(crate) fn is_factor(token: &TokenV1) -> bool {
-    token.owner.is_some() && !token.info.contains_key(UNVERIFIED_KEY) && has_completed_enrollment(token)
+    token.owner.is_some() && !is_unverified(&token.info) && has_completed_enrollment(token)
 }
 
 /// Returns an account's tokens in all realms, except those whose enrollment awaits verification.
 pub(crate) fn confirmed_tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
-    cx.view.owned_tokens(owner).filter(|(_, token)| !token.info.contains_key(UNVERIFIED_KEY)).collect()
+    cx.view.owned_tokens(owner).filter(|(_, token)| !is_unverified(&token.info)).collect()
 }
 
 /// Returns the second factors that these accounts had before this request. Records no precondition.
@@ -66,4 +68,31 @@ pub(crate) fn stored_factors(cx: &Context<'_>, accounts: Vec<Owner>) -> BTreeMap
     let state = cx.view.untracked_state();
     let owned = |account| stored_tokens(state, state.index(&IndexKey::TokensOfOwner(account)).1);
     accounts.into_iter().flat_map(owned).filter(|(_, token)| is_factor(token)).collect()
+}
+
+/// Returns true if the token is disabled because no OTP has shown that a device has its key.
+pub(crate) fn is_unverified(info: &TokenInfo) -> bool {
+    info.contains_key(UNVERIFIED_KEY)
+}
+
+/// The value of [`UNVERIFIED_KEY`] once an administrator has stopped the setup.
+pub(crate) const CANCELLED: &str = "cancelled";
+
+/// Returns true if a valid OTP would activate the token.
+pub(crate) fn awaits_first_code(info: &TokenInfo) -> bool {
+    is_unverified(info) && token_info::text(info, UNVERIFIED_KEY) != Some(CANCELLED)
+}
+
+pub(crate) fn is_lost(token: &TokenV1) -> bool {
+    !token.active && token.info.contains_key(LOST)
+}
+
+/// Returns the methods that a temporary replacement counts as. Other tokens have none.
+pub(crate) fn replaced_methods(token: &TokenV1) -> Vec<TokenType> {
+    let Some(names) = token_info::text(&token.info, REPLACED_METHODS) else { return Vec::new() };
+    TokenType::ALL
+        .iter()
+        .copied()
+        .filter(|method| names.split(' ').any(|name| name == method.name()))
+        .collect()
 }

@@ -11,12 +11,13 @@ use super::user_list::UserFilter;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
+use crate::decide::enrollment::link::link_base_url;
+use crate::decide::enrollment::pending::open_invitation;
 use crate::decide::rights::{
     granted_realms, has_all_rights, permission_denied, require_any_realm, require_realm,
 };
 use crate::decide::stored::invitation_jobs::{all_jobs, job_key};
-use crate::decide::tokens::enrollment_link::{INVITABLE_TYPES, link_base_url};
-use crate::decide::tokens::pending::open_invitation;
+use crate::decide::tokens::enrollment_link::INVITABLE_TYPES;
 use crate::decide::user_status::UserStatus;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;

@@ -4,10 +4,11 @@ use tessera_texts::text;
 
 use crate::context::{Context, Request};
 use crate::decide::admins::roles::HolderParams;
-use crate::decide::admins::session::find_account;
 use crate::decide::directory::user::UserParams;
+use crate::decide::enrollment::link::Invitation;
 use crate::decide::login::admin_factors::Requirement;
-use crate::decide::tokens::enrollment_link::{Invitation, Invite};
+use crate::decide::person::administrator::find_account;
+use crate::decide::tokens::enrollment_link::Invite;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;

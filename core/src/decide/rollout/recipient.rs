@@ -9,14 +9,15 @@ use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user};
+use crate::decide::enrollment::link::link_url;
+use crate::decide::enrollment::pending;
 use crate::decide::messages::notifications::compose_link_email;
 use crate::decide::person::account_status::BlockReason;
 use crate::decide::person::enrollment::has_factor_in_realm;
 use crate::decide::rights::protected_owners;
 use crate::decide::stored::sessions::{self, SessionKind};
 use crate::decide::stored::tokens::remove_token;
-use crate::decide::tokens::enrollment_link::{link_url, prepare_token};
-use crate::decide::tokens::pending;
+use crate::decide::tokens::enrollment_link::prepare_token;
 use crate::decision::{Refusal, Stop};
 use crate::message::OutgoingMessage;
 use crate::record::{

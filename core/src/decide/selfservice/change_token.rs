@@ -6,6 +6,8 @@ use tessera_texts::text;
 
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Intent};
+use crate::decide::enrollment::policies::{EnrollmentScope, check_realm_limits};
+use crate::decide::person::factor::is_unverified;
 use crate::decide::pin::{store_device_pin, store_pin};
 use crate::decide::protection::{self, unfamiliar};
 use crate::decide::rights::token_selection::audit_serials;
@@ -13,11 +15,9 @@ use crate::decide::selfservice::pin_rule::set_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
 use crate::decide::tokens::enroll::truncate_description;
-use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use crate::decide::tokens::lost_device;
 use crate::decide::tokens::resync::Resync;
 use crate::decide::tokens::undo_journal;
-use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::lockout;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::{

@@ -7,6 +7,9 @@ use tessera_texts::text;
 use super::rights;
 use crate::context::{Context, Intent};
 use crate::decide::directory::user::{KnownUser, non_empty};
+use crate::decide::enrollment::draft::{EnrolledToken, finish_enrollment, load_draft};
+use crate::decide::enrollment::pending;
+use crate::decide::enrollment::pending::EnrollmentOrigin;
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::grant::Evidence;
 use crate::decide::login::validate::UsedToken;
@@ -16,9 +19,6 @@ use crate::decide::selfservice::pin_rule::{can_choose_pin, inherit_pin, set_firs
 use crate::decide::selfservice::session::{LINK_MARK_KEY, SelfServiceAction, Session};
 use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
 use crate::decide::stored::tokens::change_token;
-use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment, load_draft};
-use crate::decide::tokens::pending;
-use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::selfservice::{

@@ -4,9 +4,9 @@ use super::session::{SelfServiceAction, Session};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::dry_run::overview::{applications_of, report_at};
 use crate::decide::login::dry_run::{Outcome, Rejection};
-use crate::decide::tokens::passkey_standing;
 use crate::decision::Stop;
 use crate::user::ApplicationName;
 

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use tessera_texts::{Label, Text, msg, text};
 
 use crate::context::Context;
+use crate::decide::enrollment::policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::decide::foreign_pin;
 use crate::decide::pin::store_pin;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::session::Session;
 use crate::decide::stored::tokens::change_token;
-use crate::decide::tokens::enrollment_policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{FIDO2_USER_VERIFICATION, OTPPIN};
 use crate::policy::catalogue::selfservice::{

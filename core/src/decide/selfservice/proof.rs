@@ -1,14 +1,14 @@
 //! Builds a session's proof from what the user has shown.
 
 use crate::context::Context;
-use crate::decide::admins::token_requirement::is_self_enrolled;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::grant::Evidence;
 use crate::decide::login::rollout_tokens::is_rollout_token;
 use crate::decide::login::without_pin::effective_token;
+use crate::decide::person::administrator::is_self_enrolled;
+use crate::decide::person::factor::replaced_methods;
 use crate::decide::stored::session_check::password_version;
-use crate::decide::tokens::losttoken::replaced_methods;
-use crate::decide::tokens::passkey_standing;
 use crate::decision::Stop;
 use crate::record::{SessionProofV1, ShownFactorV1, TrustLevel, token_info};
 use crate::user::Serial;

@@ -1,12 +1,12 @@
 //! Whom a change to many tokens affects.
 
-use super::verify_enrollment::is_unverified;
+use crate::decide::person::factor::is_unverified;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::lost_device::is_lost;
-use super::pending::open_invitation;
 use crate::context::{Context, Request};
 use crate::decide::directory::known_logins::last_known_login;
+use crate::decide::enrollment::pending::{is_pending, open_invitation};
+use crate::decide::person::factor::is_lost;
 use crate::decide::rights::granted_realms;
 use crate::decision::Stop;
 use crate::record::{IndexKey, TokenV1};

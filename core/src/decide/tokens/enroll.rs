@@ -1,41 +1,23 @@
 //! `admin/init`: enrolls or re-enrolls a token.
 
-use crate::decide::protection::unfamiliar;
-use crate::token::init::{EnrollmentDetail, Init};
+use crate::token::init::Init;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use super::enrollment_policies::{
-    EnrollmentScope, PinStorage, app_labels, check_owner_limits, check_realm_limits, random_pin, stored_pin,
-};
-use super::verify_enrollment;
 use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{KnownUser, identify_user, queue_key};
-use crate::decide::pin::store_device_pin;
+use crate::decide::enrollment::draft::{EnrolledToken, finish_at_counter, load_draft};
+use crate::decide::enrollment::pending::require_verification;
+use crate::decide::enrollment::policies::{
+    EnrollmentScope, PinStorage, app_labels, check_owner_limits, check_realm_limits, random_pin, stored_pin,
+};
 use crate::decide::rights::{GrantedRealms, require_enroll_permission};
 use crate::decide::usage::limits::scope_paths;
-use crate::decide::usage::lockout;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::VERIFY_ENROLLMENT;
-use crate::record::{InfoValue, Pin, TokenInfo, TokenType, TokenV1, UsageV1, key};
-use crate::secret::{Purpose, SecretText};
-use crate::settings::Settings;
-use crate::time::UnixMillis;
-use crate::token::{TokenDraft, UriNames, serial};
+use crate::record::{InfoValue, TokenType, TokenV1};
+use crate::token::{TokenDraft, serial};
 use crate::user::{RealmName, Serial};
-
-/// The reply to `admin/init`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EnrolledToken {
-    pub serial: Serial,
-    /// The provided or generated seed (`seed://…`), if the token type reveals it.
-    pub seed_text: Option<SecretText>,
-    /// The `otpauth://` URI, if the token type has one. The URI contains the seed.
-    pub otpauth_url: Option<SecretText>,
-    /// Type-specific reply fields, by name.
-    pub detail: Vec<(&'static str, EnrollmentDetail)>,
-}
 
 /// Maximum description length in characters. Longer descriptions are truncated.
 pub const DESCRIPTION_LEN_MAX: usize = 80;
@@ -60,33 +42,6 @@ impl Request for Init {
             require_enroll_permission(cx, token_type, &self.user, &identified, existing.as_deref())?;
         self.enroll(cx, (&serial, token_type), identified.into_new_owner()?.as_ref(), &granted)
     }
-}
-
-/// Stores a token and returns the data needed to provision its device.
-pub(crate) fn finish_enrollment(cx: &mut Context<'_>, draft: TokenDraft) -> Result<EnrolledToken, Stop> {
-    finish_at_counter(cx, draft, None)
-}
-
-fn finish_at_counter(
-    cx: &mut Context<'_>,
-    mut draft: TokenDraft,
-    counter: Option<u64>,
-) -> Result<EnrolledToken, Stop> {
-    let (issuer, account, seed) = (draft.issuer.clone(), draft.account.clone(), draft.seed.clone());
-    let (serial, seed_text) = (draft.serial.clone(), draft.reply_seed.take());
-    let detail = std::mem::take(&mut draft.detail);
-    let token = store(cx, draft)?;
-    if let Some(next_counter) = counter {
-        let usage = Arc::unwrap_or_clone(cx.view.usage(&serial));
-        cx.view.put_usage(&serial, UsageV1 { next_counter, ..usage });
-    }
-    let Some(seed) = seed else { return Ok(EnrolledToken { serial, seed_text, otpauth_url: None, detail }) };
-    // A seed that was used before continues, and so must the app.
-    let counted = Vec::from_iter((token.token_type == TokenType::Hmac).then(|| serial.clone()));
-    let next_counter = super::key_counters::resulting_counters(cx, &counted)?.pop().unwrap_or(0);
-    let names = UriNames { issuer: &issuer, account: &account };
-    let otpauth_url = token.token_type.rules().otpauth_uri(&token, &seed, names, next_counter)?;
-    Ok(EnrolledToken { serial, seed_text, otpauth_url, detail })
 }
 
 impl Init {
@@ -148,7 +103,7 @@ impl Init {
         draft.token.realms = self.realms(cx, user, granted, existing);
         self.set_pin(cx, &policy_scope, &serial, &mut draft.token)?;
         if self.needs_verification(cx, token_type, &policy_scope)? {
-            verify_enrollment::require_verification(&mut draft.token);
+            require_verification(&mut draft.token);
         }
         check_owner_limits(cx, &policy_scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
         if draft.token.active {
@@ -254,87 +209,6 @@ impl Init {
         let existing = configuration.realms.keys().filter(|_| *granted != GrantedRealms::Everywhere);
         existing.filter(|realm| granted.has_realm(realm)).cloned().collect()
     }
-}
-
-pub(crate) fn new_draft(
-    serial: &Serial,
-    token_type: TokenType,
-    settings: &Settings,
-    now: UnixMillis,
-) -> TokenDraft {
-    let token = TokenV1 {
-        token_type,
-        seed: None,
-        pin: Pin::Unset,
-        user_pin: None,
-        owner: None,
-        realms: Vec::new(),
-        description: "".into(),
-        digits: settings.default_digits(),
-        count_window: settings.default_count_window(),
-        sync_window: settings.default_sync_window(),
-        fail_count_max: settings.default_fail_count_max(),
-        active: true,
-        created_at: UnixMillis::from_seconds(now.seconds()),
-        info: TokenInfo::new(),
-    };
-    build_draft(serial, token, UsageV1::default())
-}
-
-/// Returns an editable draft of the existing token, or of a new one. Fails if the existing token has another type.
-pub(crate) fn load_draft(
-    cx: &mut Context<'_>,
-    token_type: TokenType,
-    serial: &Serial,
-) -> Result<TokenDraft, Refusal> {
-    let configuration = cx.view.configuration();
-    let Some(stored) = cx.view.token(serial) else {
-        return Ok(new_draft(serial, token_type, &configuration.settings, cx.facts.now));
-    };
-    if stored.token_type != token_type {
-        return Err(Refusal::TokenTypeMismatch {
-            serial: serial.to_string(),
-            stored: stored.token_type.stored_name().to_owned(),
-            requested: token_type.stored_name().to_owned(),
-        });
-    }
-    let usage = Arc::unwrap_or_clone(cx.view.usage(serial));
-    Ok(build_draft(serial, Arc::unwrap_or_clone(stored), usage))
-}
-
-fn build_draft(serial: &Serial, token: TokenV1, usage: UsageV1) -> TokenDraft {
-    TokenDraft {
-        serial: serial.clone(),
-        token,
-        usage,
-        seed: None,
-        device_pin: None,
-        reply_seed: None,
-        detail: Vec::new(),
-        issuer: String::new(),
-        account: String::new(),
-    }
-}
-
-/// Stores the token, encrypting any new seed or device PIN. Setting a seed resets the counters;
-/// [`super::key_counters`] then skips the OTPs that the key has already used.
-pub(crate) fn store(cx: &mut Context<'_>, draft: TokenDraft) -> Result<Arc<TokenV1>, Stop> {
-    let TokenDraft { serial, mut token, mut usage, seed, device_pin, .. } = draft;
-    if let Some(seed) = seed {
-        let sealed = cx.seal(Purpose::Seed, serial.as_str(), seed.expose().as_bytes())?;
-        token.seed = Some(sealed);
-        usage.next_counter = 0;
-        lockout::clear_lockout(&mut usage);
-        unfamiliar::clear(cx, &serial);
-        usage.auto_resync = None;
-    }
-    if let Some(pin) = device_pin {
-        token.user_pin = Some(store_device_pin(cx, &serial, &pin)?);
-    }
-    let token = Arc::new(token);
-    cx.view.put(key::Token(serial.clone()), token.clone());
-    cx.view.put_usage(&serial, usage);
-    Ok(token)
 }
 
 pub(crate) fn truncate_description(description: &str) -> Box<str> {

@@ -1,26 +1,19 @@
-//! One-time links that let users set up a token prepared for them.
-
-use tessera_texts::text;
+//! Invitations: an administrator prepares a token, which its owner sets up through a link.
 
 use super::link_issuer;
-use super::pending;
-use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, identify_user};
+use crate::decide::enrollment::link::{Invitation, create_link, link_base_url};
+use crate::decide::enrollment::pending;
+use crate::decide::enrollment::pending::EnrollmentOrigin;
 use crate::decide::messages::notifications::compose_link_email;
 use crate::decide::messages::outbox::{DeliveryMode, enqueue};
-use crate::decide::person::block;
 use crate::decide::rights::require_enroll_permission;
-use crate::decide::stored::sessions;
-use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::stored::transaction_id::fresh_id;
-use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::{Refusal, Stop};
-use crate::record::{Pin, SessionStage, SessionV1, TokenType};
-use crate::secret::SecretText;
+use crate::record::{Pin, TokenType};
 use crate::settings::branding::mail::MailKind;
-use crate::time::UnixMillis;
 use crate::token::init::{Init, SeedSource};
 use crate::user::{Serial, TransactionId};
 
@@ -36,16 +29,6 @@ pub struct Invite {
     /// The token to prepare. A user is required, the type defaults to `totp`, and serial and seed are always generated.
     pub token: Init,
     pub send_email: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Invitation {
-    /// The pending token. Deleting it revokes the link.
-    pub serial: Serial,
-    pub link: SecretText,
-    pub expires_at: UnixMillis,
-    /// The recipient, if a provider accepted the message.
-    pub sent_to: Option<String>,
 }
 
 impl Request for Invite {
@@ -97,39 +80,4 @@ pub(crate) fn prepare_token(cx: &mut Context<'_>, token: &Init, user: &KnownUser
     let serial = token.enroll_for_user(cx, user)?.serial;
     pending::mark_pending(cx, &serial, EnrollmentOrigin::Administrator, &[]);
     Ok(serial)
-}
-
-/// Returns the base URL for links. It comes from a setting, because the request's host is untrusted.
-pub(crate) fn link_base_url(configuration: &Configuration) -> Result<&str, Refusal> {
-    let text = text!(error_use_links_set_selfservice);
-    configuration.settings.selfservice_base_url().ok_or(Refusal::Conflict(text))
-}
-
-pub(crate) fn link_url(configuration: &Configuration, secret: &SecretText) -> Result<SecretText, Refusal> {
-    Ok(link_at(link_base_url(configuration)?, secret))
-}
-
-fn link_at(base_url: &str, secret: &SecretText) -> SecretText {
-    SecretText::new(format!("{base_url}/selfservice/link?key={}", secret.expose()))
-}
-
-/// Creates a link to a pending token. Administrators are added before the public URL is set, and then get only a path.
-pub(crate) fn create_link(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    serial: Serial,
-    hours: u64,
-) -> Result<Invitation, Stop> {
-    let configuration = cx.view.configuration();
-    let base_url =
-        link_base_url(&configuration).or_else(|unset| user.is_administrator().then_some("").ok_or(unset))?;
-    if block::find(cx, user)?.is_some() {
-        return Err(Refusal::Conflict(text!(error_user_login_blocked_unblock, login = user.login)).into());
-    }
-    let session = SessionV1 {
-        enrolling_token: Some(serial.clone()),
-        ..sessions::new(cx, user, SessionStage::Invited, hours * 3600)
-    };
-    let IssuedSession { secret, expires_at } = sessions::issue(cx, SessionKind::Link, session, None);
-    Ok(Invitation { serial, link: link_at(base_url, &secret), expires_at, sent_to: None })
 }

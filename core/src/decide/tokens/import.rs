@@ -14,8 +14,6 @@ mod yubikey_serials;
 
 use std::sync::Arc;
 
-use super::enroll::{load_draft, store};
-use super::enrollment_policies::{EnrollmentScope, PinStorage, random_pin, stored_pin};
 use super::undo_journal;
 use crate::algo::hotp::DIGITS;
 use crate::algo::seed::key_bytes;
@@ -25,6 +23,8 @@ use crate::audit::detail::format_token_count;
 use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::UserParams;
+use crate::decide::enrollment::draft::{load_draft, store};
+use crate::decide::enrollment::policies::{EnrollmentScope, PinStorage, random_pin, stored_pin};
 use crate::decide::otp_key::is_same_seed;
 use crate::decide::reports::recorded_counts::token_count;
 use crate::decide::rights::device_routes::ForwardTokens;

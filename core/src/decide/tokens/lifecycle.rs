@@ -1,6 +1,6 @@
 //! Removing, enabling, disabling, assigning and resetting tokens.
 
-use super::verify_enrollment::is_unverified;
+use crate::decide::person::factor::is_unverified;
 use tessera_texts::text;
 
 use crate::decide::directory::known_logins::{last_known_login, record_token_login};
@@ -10,18 +10,19 @@ use crate::decision::{Refusal, Stop, required};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::enrollment_policies::{
-    EnrollmentScope, PinStorage, check_enable_limits, check_owner_limits, check_realm_limits, random_pin,
-    stored_pin,
-};
-use super::lost_device::is_lost;
 use super::revocation::user::revoke_access;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::undo_journal;
-use super::verify_enrollment::activate;
 use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
+use crate::decide::enrollment::pending::activate;
+use crate::decide::enrollment::pending::is_pending;
+use crate::decide::enrollment::policies::{
+    EnrollmentScope, PinStorage, check_enable_limits, check_owner_limits, check_realm_limits, random_pin,
+    stored_pin,
+};
+use crate::decide::person::factor::is_lost;
 use crate::decide::person::{departure, required};
 use crate::decide::pin::{store_device_pin, store_pin};
 use crate::decide::policy_lookup::resolve_owner;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use tessera_texts::text;
 
-use super::pending::{INVITED_BY_PREFIX, is_first_factor_only, open_invitation_with_expiry};
 use crate::context::Context;
 use crate::context::view::View;
 use crate::decide::admins::api_key::{self, administrator_of_key};
@@ -13,6 +12,9 @@ use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::admins::session::administrator_from_entry;
 use crate::decide::directory::user::{
     KnownUser, UserLookup, UserParams, UserResolution, tokens_of, user_by_id, user_by_login,
+};
+use crate::decide::enrollment::pending::{
+    INVITED_BY_PREFIX, is_first_factor_only, open_invitation_with_expiry,
 };
 use crate::decide::person::account_status::BlockReason;
 use crate::decide::rights::{require_enroll_permission, require_unprotected_users};

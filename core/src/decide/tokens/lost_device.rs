@@ -59,10 +59,6 @@ pub(super) fn revoke_all(cx: &mut Context<'_>, lost: &Serial, also: &[Serial]) -
     Ok(serials)
 }
 
-pub(crate) fn is_lost(token: &TokenV1) -> bool {
-    !token.active && token.info.contains_key(LOST)
-}
-
 /// Disables a lost token, its target if it forwards, the owner's tokens with the same key, and all tokens that forward
 /// to any of them. This cannot be undone, except by enabling each token.
 pub(crate) fn revoke(cx: &mut Context<'_>, lost: &Serial) -> Result<(), Stop> {

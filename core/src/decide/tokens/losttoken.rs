@@ -8,18 +8,19 @@ use self::submission::RECEIPT_KEY;
 pub use self::submission::Submission;
 use crate::decide::foreign_pin;
 use crate::decide::messages::compose::{Recipient, providers};
+use crate::decide::person::factor::replaced_methods;
 use crate::record::{Channel, InfoValue, Pin, TokenType, TokenV1};
 use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
-use super::enroll::{load_draft, store};
-use super::enrollment_policies::EnrollmentScope;
 use super::lost_device;
-use super::verify_enrollment::is_unverified;
 use crate::context::{Context, Intent, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
+use crate::decide::enrollment::draft::{load_draft, store};
+use crate::decide::enrollment::policies::EnrollmentScope;
 use crate::decide::person::factor::has_completed_enrollment;
+use crate::decide::person::factor::is_unverified;
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::clear_failures;
@@ -223,16 +224,6 @@ impl LostToken {
         let seed = SeedSource { provided: Some(password.clone()), generate: false };
         (TokenType::Pw, Init { seed, ..init }, password)
     }
-}
-
-/// Returns the methods that a temporary replacement counts as. Other tokens have none.
-pub(crate) fn replaced_methods(token: &TokenV1) -> Vec<TokenType> {
-    let Some(names) = token_info::text(&token.info, REPLACED_METHODS) else { return Vec::new() };
-    TokenType::ALL
-        .iter()
-        .copied()
-        .filter(|method| names.split(' ').any(|name| name == method.name()))
-        .collect()
 }
 
 /// Lists the methods of lost tokens. A forward token has its target's, and a replacement passes on what it replaced.

@@ -2,11 +2,13 @@
 
 use tessera_texts::text;
 
-use super::enrollment_link::{Invitation, Invite};
+use super::enrollment_link::Invite;
 use super::lost_device;
 use super::losttoken::copy_pin;
 use crate::context::{Context, Intent, Request};
 use crate::decide::directory::user::UserParams;
+use crate::decide::enrollment::link::Invitation;
+use crate::decide::person::factor::is_lost;
 use crate::decide::policy_lookup::resolve_owner_or_fail;
 use crate::decide::rights::reach::Reach;
 use crate::decide::rights::token_selection::audit_serials;
@@ -62,8 +64,7 @@ impl Request for ReplaceByLink {
         };
         // Lost tokens, including those of earlier losses, must not count towards the owner's token limit.
         let owned = cx.view.owned_tokens(&owner.owner);
-        let uncounted: Vec<_> =
-            owned.filter(|(_, token)| lost_device::is_lost(token)).map(|(other, _)| other).collect();
+        let uncounted: Vec<_> = owned.filter(|(_, token)| is_lost(token)).map(|(other, _)| other).collect();
         for other in &uncounted {
             change_token(cx, other, |token| token.owner = None);
         }

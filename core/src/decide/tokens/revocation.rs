@@ -14,11 +14,10 @@ use std::sync::Arc;
 use self::sessions::LinkScope;
 pub(crate) use self::triggers::has_new_credential;
 use self::triggers::{RevocationKind, revocation_kind};
-use super::pending::is_pending;
-use super::verify_enrollment;
 use crate::context::Context;
 use crate::context::view::TokenChange;
-use crate::decide::person::factor::PAIRING_WITHDRAWN;
+use crate::decide::enrollment::pending::{cancel_verification, is_pending};
+use crate::decide::person::factor::{PAIRING_WITHDRAWN, is_unverified};
 use crate::decision::Stop;
 use crate::record::token_info::FORWARD_SERIAL;
 use crate::record::{IndexKey, InfoValue, PAIRING_STATE_KEY, TokenType, TokenV1, key, token_info};
@@ -78,8 +77,7 @@ pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Resul
 
 /// Returns true if the token's enrollment is complete.
 pub(crate) fn is_enrolled(token: &TokenV1) -> bool {
-    !verify_enrollment::is_unverified(&token.info)
-        && token.token_type.rules().pending_state(&token.info).is_none()
+    !is_unverified(&token.info) && token.token_type.rules().pending_state(&token.info).is_none()
 }
 
 /// Prevents the owner from completing a token's enrollment.
@@ -98,7 +96,7 @@ fn cancel_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     if is_pending(token) {
         sessions::revoke_links(cx, serial, token);
     } else {
-        verify_enrollment::cancel_verification(&mut stopped);
+        cancel_verification(&mut stopped);
     }
     if stopped != *token {
         cx.view.put_token(serial, stopped);

@@ -1,8 +1,8 @@
 //! `admin/set`: changes individual token properties.
 
 use super::enroll::DESCRIPTION_LEN_MAX;
-use super::enrollment_policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::context::{Context, Request};
+use crate::decide::enrollment::policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::decide::rights::require_permission_for_selection;
 use crate::decide::rights::token_selection::{ChangesTokens, Selection};
 use crate::decide::stored::tokens::change_token;

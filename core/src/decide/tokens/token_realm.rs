@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use super::undo_journal;
 use crate::context::{Context, Intent, Request};
 use crate::decide::directory::user::{UserParams, queue_key};
+use crate::decide::enrollment::policies::{EnrollmentScope, check_realm_limits};
 use crate::decide::rights::permitted_token;
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};

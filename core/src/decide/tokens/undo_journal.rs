@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::pending::{is_pending, open_invitation};
 use crate::context::Context;
 use crate::context::view::TokenChange;
+use crate::decide::enrollment::pending::{is_pending, open_invitation};
 use crate::decide::usage::lockout::is_lock_state_key;
 use crate::record::token_info::LOST;
 use crate::record::{

@@ -3,54 +3,25 @@
 //! Until then the owner is treated as not having the token, so a seed that never reached the phone cannot lock them
 //! out.
 
+use crate::decide::person::factor::awaits_first_code;
 use std::sync::Arc;
 
 use tessera_texts::text;
 
-use super::enrollment_policies::check_enable_limits;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
+use crate::decide::enrollment::pending::activate;
+use crate::decide::enrollment::policies::check_enable_limits;
+use crate::decide::person::factor::is_unverified;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{permission_denied, require_unprotected_tokens, use_permission};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UNVERIFIED_KEY, token_info};
+use crate::record::token_info;
 use crate::secret::SecretText;
 use crate::token::{Attempt, Verification};
 use crate::user::Serial;
-
-const CANCELLED: &str = "cancelled";
-
-/// Returns true if the token is disabled because no OTP has shown that a device has its key.
-#[must_use]
-pub fn is_unverified(info: &TokenInfo) -> bool {
-    info.contains_key(UNVERIFIED_KEY)
-}
-
-/// Returns true if a valid OTP would activate the token.
-pub(crate) fn awaits_first_code(info: &TokenInfo) -> bool {
-    is_unverified(info) && token_info::text(info, UNVERIFIED_KEY) != Some(CANCELLED)
-}
-
-/// Disables a new token until its first valid OTP is entered.
-pub(crate) fn require_verification(token: &mut TokenV1) {
-    token.active = false;
-    token.info.insert(UNVERIFIED_KEY.into(), InfoValue::Text("awaited".into()));
-}
-
-/// Activates a token after verification, or when an administrator enables it.
-pub(crate) fn activate(token: &mut TokenV1) {
-    token.active = true;
-    token.info.remove(UNVERIFIED_KEY);
-}
-
-/// Keeps an OTP from activating the token. It stays unverified until an administrator enables it by its serial.
-pub(crate) fn cancel_verification(token: &mut TokenV1) {
-    if let Some(mark) = token.info.get_mut(UNVERIFIED_KEY) {
-        *mark = InfoValue::Text(CANCELLED.into());
-    }
-}
 
 /// `admin/verify`: checks the first OTP of a new token and returns whether it is valid.
 #[derive(Clone, Debug, Default)]

@@ -5,10 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::outcome::SkipReason;
 use crate::context::Context;
 use crate::decide::directory::{UserLookup, resolver_ref, user_by_id};
+use crate::decide::enrollment::policies::{EnrollmentScope, check_owner_token_limits, count_active_tokens};
 use crate::decide::policy_lookup::value;
-use crate::decide::tokens::enrollment_policies::{
-    EnrollmentScope, check_owner_token_limits, count_active_tokens,
-};
 use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;

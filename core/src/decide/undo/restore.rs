@@ -14,9 +14,9 @@ use crate::audit::account::account_of;
 use crate::context::{Context, Intent, Request};
 use crate::decide::directory::known_logins::recorded_login;
 use crate::decide::directory::users_by_id;
+use crate::decide::enrollment::pending::is_pending;
 use crate::decide::person;
 use crate::decide::rights::token_selection::audit_realms;
-use crate::decide::tokens::pending::is_pending;
 use crate::decide::tokens::revocation::{allow_pairing, has_new_credential, is_enrolled};
 use crate::decide::tokens::undo_journal::{
     BYTES_PER_TRANSACTION_MAX, entries_of, estimated_bytes, key_of, put_with_current_key,

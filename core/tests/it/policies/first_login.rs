@@ -1,13 +1,14 @@
 //! Enrollment of authenticator apps and passkeys during login (`autoenrollment`) or through an enrollment link.
 
 use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::enrollment::draft::EnrolledToken;
+use tessera_core::decide::enrollment::link::Invitation;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::selfservice::account::AuthorizeActivityView;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::SessionCredential;
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::decide::tokens::enroll::EnrolledToken;
-use tessera_core::decide::tokens::enrollment_link::{Invitation, Invite};
+use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, Record};
 use tessera_core::token::Attribute;

@@ -36,10 +36,10 @@ mod takeovers;
 mod trust;
 mod waivers;
 
+use tessera_core::decide::admins::mfa::{SecondFactor, SecondFactorResult};
 use tessera_core::decide::auth_context::{CallingStation, LoginSource};
 use tessera_core::decide::challenge::ChallengedToken;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
 use tessera_core::decide::login::phone_app::{EnrollPhone, PrivacyideaPushResponse};
 use tessera_core::decide::login::privacyidea::{Credential, PrivacyideaCheck};
 use tessera_core::decide::login::radius::RadiusLogin;

@@ -1,8 +1,8 @@
 //! False values: where they prohibit, where they change nothing, and whether the explanations agree.
 
 use tessera_core::decide::config::{ChangeOptions, ListConfigHistory, RollbackConfig, RollbackTarget};
+use tessera_core::decide::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::system::policy::{DelPolicy, ExplainPolicy, PreviewLostRights, PreviewPolicy};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use tessera_core::decide::diagnosis::{Diagnose, Diagnosis};
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis};
 use tessera_core::decide::login::radius::RadiusLogin;
 use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};

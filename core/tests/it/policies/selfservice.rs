@@ -2,6 +2,7 @@
 
 use data_encoding::BASE32_NOPAD;
 use ring::hmac;
+use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decide::login::phone_app::Pair;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
@@ -12,7 +13,6 @@ use tessera_core::decide::selfservice::verify_factor::{
     VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep,
 };
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, SessionStage};
 use tessera_core::state::StateRead as _;

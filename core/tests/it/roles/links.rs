@@ -1,7 +1,7 @@
 //! An enrollment link works only while its administrator could still create it.
 
 use tessera_core::decide::admins::api_key::{CreateApiKey, RevokeApiKey, VerifiedApiKey};
-use tessera_core::decide::login::diagnosis::Diagnose;
+use tessera_core::decide::diagnosis::Diagnose;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
 use tessera_core::decide::stored::sessions::SessionKind;

@@ -5,8 +5,8 @@ mod pairing;
 use std::collections::BTreeMap;
 
 use tessera_core::decide::challenge::ChallengeReply;
+use tessera_core::decide::diagnosis::Diagnose;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::login::diagnosis::Diagnose;
 use tessera_core::decide::login::phone_app::{
     EnrollPhone, LinotpPushResponse, Pair, Poll, PrivacyideaPushResponse, PushResponseResult,
 };

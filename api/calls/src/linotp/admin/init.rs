@@ -11,7 +11,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, QR_WIDTH, QrFormat, Reply, image_tag, qr_reply, svg_uri};
 use tessera_api_ops::enroll_params::{detail_pairs, read};
-use tessera_core::decide::tokens::enroll::EnrolledToken;
+use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;

@@ -6,7 +6,8 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::enroll_params;
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::tokens::enrollment_link::{Invitation, Invite};
+use tessera_core::decide::enrollment::link::Invitation;
+use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_proto as proto;
 
 pub(crate) fn token_link(Invitation { serial, link, expires_at, sent_to }: &Invitation) -> proto::TokenLink {

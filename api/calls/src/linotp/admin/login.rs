@@ -8,10 +8,10 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Secret, Text, optional, required, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, Reply, ReplyOutcome};
+use tessera_core::decide::admins::mfa::{FirstFactor, SecondFactor, SecondFactorResult};
 use tessera_core::decide::admins::session::{
     AdminLogin, AdminLoginResult, AuthenticatedAdmin, ExplainedAdminLogin,
 };
-use tessera_core::decide::login::admin_mfa::{FirstFactor, SecondFactor, SecondFactorResult};
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_core::secret::SecretText;

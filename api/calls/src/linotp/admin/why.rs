@@ -15,7 +15,7 @@ use tessera_core::audit::account::Accounts;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, DiagnosisReason};
+use tessera_core::decide::diagnosis::{Diagnose, DiagnosedToken, DiagnosisReason};
 use tessera_core::decide::login::dry_run::{Outcome, Rejection};
 use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::status::UnfamiliarAttempts;

@@ -8,7 +8,7 @@ use tessera_api_http::reply::Reply;
 use tessera_api_ops::enroll_params;
 use tessera_core::algo::otpauth::OtpParameters;
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::tokens::enroll::EnrolledToken;
+use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
 use tessera_core::decide::tokens::lifecycle::{Assign, AssignUnowned};

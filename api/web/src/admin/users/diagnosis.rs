@@ -1,7 +1,7 @@
 //! The banner on a user's page that says whether the user can log in and, if not, why and how to fix it.
 
 use maud::{Html, html};
-use tessera_core::decide::login::diagnosis::DiagnosisReason;
+use tessera_core::decide::diagnosis::DiagnosisReason;
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::user_status::UserStatus;

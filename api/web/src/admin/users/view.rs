@@ -1,7 +1,7 @@
 //! Renders the user page.
 
 use maud::{Html, html};
-use tessera_core::decide::login::diagnosis::{Diagnosis, DiagnosisReason};
+use tessera_core::decide::diagnosis::{Diagnosis, DiagnosisReason};
 use tessera_core::decide::system::policy::EffectiveRule;
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;

@@ -17,7 +17,7 @@ use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::pipeline::{Extras, Login};
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::{Check, filter_by_type};
-use crate::decide::tokens::losttoken::replaced_methods;
+use crate::decide::person::factor::replaced_methods;
 use crate::decision::facts::{Caller, ClientKind, Facts, Question};
 use crate::decision::{Refusal, Stop};
 use crate::record::{FirstFactor, TokenType};

@@ -3,6 +3,7 @@
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
+use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::check_request::Check;
 use crate::decide::login::grant::Evidence;
 use crate::decide::login::verdict::Verdict;
@@ -11,7 +12,6 @@ use crate::decide::password::{self, OtpFormat, PasswordResult};
 use crate::decide::person::account_status::record_password_failure;
 use crate::decide::person::factor::is_factor;
 use crate::decide::pin::{PinCheck, PinOtpSplit};
-use crate::decide::tokens::passkey_standing;
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, FirstFactor};

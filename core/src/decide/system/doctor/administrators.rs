@@ -6,7 +6,7 @@ use super::finding::{AffectedObject, Finding, without_duplicates};
 use crate::context::Context;
 use crate::decide::admins::roles::holder_status::{HolderStatus, holder_statuses};
 use crate::decide::admins::token_lockout::{BEFORE, OwnerAccess, is_owner};
-use crate::decide::admins::token_requirement::{exemption, has_token};
+use crate::decide::person::administrator::{exemption, has_token};
 use crate::decide::rights::grants::local_admins;
 use crate::decision::Stop;
 use crate::policy::Subject;

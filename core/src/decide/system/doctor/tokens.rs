@@ -6,7 +6,7 @@ use tessera_texts::{Text, text};
 
 use super::finding::{AffectedObject, Finding};
 use crate::decide::person::departure::has_unknown_owner;
-use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::person::factor::is_unverified;
 use crate::record::{TokenType, TokenV1};
 use crate::state::StateRead;
 

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::context::Context;
-use crate::decide::policy_lookup::value;
-use crate::decide::tokens::enrollment_policies::{
+use crate::decide::enrollment::policies::{
     EnrollmentScope, check_owner_token_limits, count_active_tokens, realm_full_error,
 };
+use crate::decide::policy_lookup::value;
 use crate::decision::Stop;
 use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::TOKENCOUNT;

@@ -8,7 +8,7 @@ use crate::algo::hotp::Hotp;
 use crate::algo::seed::key_bytes;
 use crate::algo::totp::{step_at, window_around};
 use crate::context::Context;
-use crate::decide::tokens::key_counters::resulting_counters;
+use crate::decide::enrollment::key_counters::resulting_counters;
 use crate::decision::Stop;
 use crate::import::Row;
 use crate::import::device::LastUse;

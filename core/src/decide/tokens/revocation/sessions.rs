@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use crate::context::Context;
 use crate::decide::admins::stored_session::sign_out;
+use crate::decide::enrollment::pending::{EnrollmentOrigin, is_pending};
 use crate::decide::stored::sessions::{get_unexpired, keys_for_sign_out, list, list_by_owner, proof, update};
 use crate::decide::stored::tokens::remove_token;
-use crate::decide::tokens::pending::{EnrollmentOrigin, is_pending};
 use crate::record::{IndexKey, SessionStage, TokenV1};
 use crate::state::stored_tokens;
 use crate::user::{Owner, Serial};

@@ -10,10 +10,10 @@ use crate::decide::directory::known_logins::all_accounts_named;
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserParams, UserResolution, identify_user, queue_key, realms_of,
 };
+use crate::decide::enrollment::pending::{EnrollmentOrigin, discard};
 use crate::decide::person::factor::confirmed_tokens;
 use crate::decide::rights::require_user;
 use crate::decide::stored::sessions;
-use crate::decide::tokens::pending::{EnrollmentOrigin, discard};
 use crate::decide::tokens::undo_journal;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;

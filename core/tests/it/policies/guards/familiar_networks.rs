@@ -1,6 +1,6 @@
 //! Failures from unfamiliar networks lock out only those networks.
 
-use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
+use tessera_core::decide::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
 use tessera_core::decide::login::transaction::CheckTransaction;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};

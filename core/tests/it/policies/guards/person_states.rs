@@ -1,7 +1,7 @@
 //! The state that `why` shows agrees with what logins do, and the audit log says how each got in.
 
 use tessera_core::audit::login_method::LoginMethod;
-use tessera_core::decide::login::diagnosis::Diagnose;
+use tessera_core::decide::diagnosis::Diagnose;
 use tessera_core::decide::person::PersonState;
 use tessera_core::decide::person::accounts::Match;
 use tessera_core::decide::tokens::lifecycle::Assign;

@@ -1,7 +1,7 @@
 //! Only an approved push accepts a RADIUS request without a password.
 
 use tessera_core::audit::reason::FailureReason as Reason;
-use tessera_core::decide::login::diagnosis::Diagnose;
+use tessera_core::decide::diagnosis::Diagnose;
 use tessera_core::decide::login::dry_run::{Outcome, Rejection};
 use tessera_core::decide::system::applications::TestApplication;
 use tessera_core::record::{ApplicationKind, FirstFactor, TokenType};

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use tessera_core::audit::event::{Event, EventRow};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::admins::session::AdminLogin;
-use tessera_core::decide::login::diagnosis::DiagnosisReason;
+use tessera_core::decide::diagnosis::DiagnosisReason;
 use tessera_core::decide::protection::dropped_rows::{Sender, SummarizeDroppedRows};
 use tessera_core::decide::system::blocked_sources::{ListBlockedSources, UnblockSource};
 use tessera_core::decision::facts::ClientKind;

@@ -1,13 +1,13 @@
 use super::*;
 use crate::audit::reason::FailureReason;
+use crate::decide::diagnosis::Diagnose;
 use crate::decide::directory::user::UserParams;
 use crate::decide::directory::user::identify_user;
-use crate::decide::login::diagnosis::Diagnose;
+use crate::decide::enrollment::passkey_standing::{PASSWORD_SHOWN_KEY, Standing};
 use crate::decide::login::dry_run::{Acceptance, Outcome, Rejection};
 use crate::decide::selfservice::instructions::instructions;
 use crate::decide::system::doctor::{CheckConfiguration, Finding, issuer};
 use crate::decide::system::settings::{DelConfig, SetConfig};
-use crate::decide::tokens::passkey_standing::{PASSWORD_SHOWN_KEY, Standing};
 use crate::record::{GroupV1, InfoValue, SigningAlgorithm, token_info};
 use crate::user::account::AccountRestriction;
 

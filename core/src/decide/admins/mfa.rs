@@ -1,18 +1,20 @@
 //! The two steps of an administrator's sign-in through the API. The browser shares the first.
 
-use super::admin_factors::Requirement;
-use super::attempt::{LoginInput, check_login_if_decodable};
-use super::authorize::LoginUser;
-use super::grant::{Evidence, Grant};
-use super::pipeline::log_in_user;
-use super::verdict::Verdict;
+use super::session::{AdminLogin, AdminLoginResult, ExplainedAdminLogin};
 use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
-use crate::decide::admins::session::{AdminLoginResult, find_account};
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
+use crate::decide::login::admin_factors::Requirement;
+use crate::decide::login::ambiguous_encoding::{EitherReading, decide_either};
+use crate::decide::login::attempt::{LoginInput, check_login_if_decodable};
+use crate::decide::login::authorize::LoginUser;
+use crate::decide::login::grant::{Evidence, Grant};
+use crate::decide::login::pipeline::log_in_user;
+use crate::decide::login::verdict::Verdict;
+use crate::decide::person::administrator::find_account;
 use crate::decision::Stop;
 use crate::decision::facts::Administrator;
 use crate::record::{EntryPoint, Key};
@@ -142,6 +144,26 @@ impl Request for SecondFactor {
 
 const fn failure(cx: &Context<'_>) -> SecondFactorResult {
     if cx.login.is_outage() { SecondFactorResult::Unavailable } else { SecondFactorResult::Rejected }
+}
+
+impl Request for EitherReading<ExplainedAdminLogin> {
+    type Reply = AdminLoginResult;
+
+    fn queue_key(&self) -> Option<String> {
+        self.request.queue_key()
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let Some(other) = &self.alternative else { return self.request.decide(cx) };
+        let is_match = |reply: &Self::Reply| matches!(reply, AdminLoginResult::Accepted(_));
+        decide_either(cx, [&self.request.0.password, other], is_match, |cx, password| {
+            ExplainedAdminLogin(AdminLogin {
+                login: self.request.0.login.clone(),
+                password: password.clone(),
+            })
+            .decide(cx)
+        })
+    }
 }
 
 #[cfg(test)]

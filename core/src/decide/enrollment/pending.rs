@@ -1,24 +1,27 @@
 //! Pending tokens, which their owners are setting up in the portal, through a link or during a login.
 //!
-//! Like any token in `verify_enrollment`, a pending token is disabled until its first valid response. In addition, a
+//! Like any token that awaits verification, a pending token is disabled until its first valid response. In addition, a
 //! new enrollment replaces an abandoned one, and the finished token may replace an older token.
 
+use crate::decide::person::factor::CANCELLED;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::enroll::load_draft;
-use super::verify_enrollment;
+use super::draft::load_draft;
 use crate::algo::seed;
 use crate::audit::REPLACES_TOKEN;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
+use crate::decide::enrollment::draft::{EnrolledToken, finish_enrollment};
+use crate::decide::enrollment::policies::{EnrollmentScope, app_labels, check_realm_limits};
+use crate::decide::person::factor::is_unverified;
 use crate::decide::stored::sessions;
 use crate::decide::stored::tokens::{change_token, remove_token};
-use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
-use crate::decide::tokens::enrollment_policies::{EnrollmentScope, app_labels, check_realm_limits};
 use crate::decision::{Refusal, Stop};
 use crate::named_enum;
-use crate::record::{IndexKey, InfoValue, Record, SessionStage, TokenType, TokenV1, token_info};
+use crate::record::{
+    IndexKey, InfoValue, Record, SessionStage, TokenType, TokenV1, UNVERIFIED_KEY, token_info,
+};
 use crate::time::UnixMillis;
 use crate::token::init::Init;
 use crate::token::seed_text;
@@ -30,7 +33,7 @@ const REPLACES_KEY: &str = "replaces";
 /// The other tokens on the replaced device, one per line.
 const ALSO_REPLACES_KEY: &str = "also_replaces";
 /// Token info keys with this prefix are dropped when the enrollment is complete.
-pub(super) const INVITED_BY_PREFIX: &str = "enrollment_invited_by";
+pub(crate) const INVITED_BY_PREFIX: &str = "enrollment_invited_by";
 /// Marks a pending token whose setup can only be completed while its owner has no other token.
 const FIRST_FACTOR_KEY: &str = "first_factor_only";
 /// LinOTP's token info key for the challenge lifetime.
@@ -56,7 +59,7 @@ impl EnrollmentOrigin {
 
 /// Returns true if the token's owner has yet to finish setting it up.
 pub(crate) fn is_pending(token: &TokenV1) -> bool {
-    verify_enrollment::is_unverified(&token.info) && token.info.contains_key(ORIGIN_KEY)
+    is_unverified(&token.info) && token.info.contains_key(ORIGIN_KEY)
 }
 
 /// Returns the committed token if it belongs to an invitation that can still be accepted. Records no reads.
@@ -64,7 +67,7 @@ pub(crate) fn open_invitation(cx: &Context<'_>, serial: &Serial) -> Option<Arc<T
     open_invitation_with_expiry(cx, serial).map(|(token, _)| token)
 }
 
-pub(super) fn open_invitation_with_expiry(
+pub(crate) fn open_invitation_with_expiry(
     cx: &Context<'_>,
     serial: &Serial,
 ) -> Option<(Arc<TokenV1>, UnixMillis)> {
@@ -115,7 +118,7 @@ pub(crate) fn mark_pending(
     replaces: &[Serial],
 ) {
     change_token(cx, serial, |token| {
-        verify_enrollment::require_verification(token);
+        require_verification(token);
         token.info.insert(ORIGIN_KEY.into(), InfoValue::Text(origin.name().into()));
         token.info.insert(VALIDITY_KEY.into(), InfoValue::Integer(SETUP_TIMEOUT_SECONDS));
         let Some((first, others)) = replaces.split_first() else { return };
@@ -167,7 +170,7 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
                     && !key.starts_with(INVITED_BY_PREFIX)
             });
         }
-        verify_enrollment::activate(token);
+        activate(token);
     });
     Ok(())
 }
@@ -199,4 +202,23 @@ pub(crate) fn register(
     TokenType::Fido2.rules().enroll(cx, &request, &mut draft)?;
     finish_enrollment(cx, draft)?;
     finish(cx, user, serial)
+}
+
+/// Disables a new token until its first valid OTP is entered.
+pub(crate) fn require_verification(token: &mut TokenV1) {
+    token.active = false;
+    token.info.insert(UNVERIFIED_KEY.into(), InfoValue::Text("awaited".into()));
+}
+
+/// Activates a token after verification, or when an administrator enables it.
+pub(crate) fn activate(token: &mut TokenV1) {
+    token.active = true;
+    token.info.remove(UNVERIFIED_KEY);
+}
+
+/// Keeps an OTP from activating the token. It stays unverified until an administrator enables it by its serial.
+pub(crate) fn cancel_verification(token: &mut TokenV1) {
+    if let Some(mark) = token.info.get_mut(UNVERIFIED_KEY) {
+        *mark = InfoValue::Text(CANCELLED.into());
+    }
 }

@@ -1,6 +1,6 @@
 //! `admin/why`: explains why a user cannot log in.
 //!
-//! A [dry run](super::dry_run) decides. This module names its outcome and adds the state of each token.
+//! A [dry run](super::login::dry_run) decides. This module names its outcome and adds the state of each token.
 
 mod password;
 mod reason;
@@ -12,9 +12,6 @@ use std::net::IpAddr;
 use tessera_texts::text;
 
 pub use self::reason::DiagnosisReason;
-use super::application::has_pin;
-use super::dry_run::overview::visible_applications;
-use super::dry_run::{Client, DryRun, Outcome, Rejection, Report};
 use crate::audit::account::Accounts;
 use crate::audit::search::Filter;
 use crate::audit::source::SourceNote;
@@ -22,7 +19,11 @@ use crate::context::{Context, Request};
 use crate::decide::admins::audit_access::visible_logins;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, tokens_of};
+use crate::decide::login::application::has_pin;
+use crate::decide::login::dry_run::overview::visible_applications;
+use crate::decide::login::dry_run::{Client, DryRun, Outcome, Rejection, Report};
 use crate::decide::person::enrollment::{Enrollment, Reason};
+use crate::decide::person::factor::is_unverified;
 use crate::decide::person::required::is_forwarding_blocked;
 use crate::decide::person::{PersonStatus, departure};
 use crate::decide::pin::otp_pin_mode;
@@ -30,7 +31,6 @@ use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::protection::status::ProtectionStatus;
 use crate::decide::rights::{granted_realms, user_access_denied};
 use crate::decide::tokens::link_issuer::usable_invitation;
-use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
 use crate::decide::user_status::UserStatus;

@@ -284,7 +284,7 @@ pub(crate) fn app_labels(
 }
 
 /// Checks realm limits for tokens about to be enabled. Tokens that are already enabled are skipped.
-pub(super) fn check_enable_limits(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
+pub(crate) fn check_enable_limits(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
     let mut incoming: BTreeMap<RealmName, BTreeSet<Serial>> = BTreeMap::new();
     for serial in serials {
         let Some(token) = cx.view.token(serial).filter(|token| !token.active) else { continue };
