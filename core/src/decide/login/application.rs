@@ -6,7 +6,6 @@
 //! replies are bound to it. Its groups are stored by ID, and searched only when a decision needs them.
 
 use crate::configuration::application::can_carry;
-use std::borrow::Cow;
 use std::net::IpAddr;
 
 use crate::audit::reason::FailureReason;
@@ -17,7 +16,6 @@ use crate::decide::challenge::origin;
 use crate::decide::directory::user::{KnownUser, UserResolution, realms_of};
 use crate::decide::directory::{groups, subject};
 use crate::decide::person::enrollment::Enrollment;
-use crate::decide::person::factor::is_lost;
 use crate::decide::person::factor::replaced_methods;
 use crate::decision::Stop;
 use crate::decision::availability::Availability;
@@ -172,7 +170,8 @@ pub(super) fn may_skip_first_factor(cx: &mut Context<'_>) -> bool {
     passes(cx, is_needed.then_some(FailureReason::FirstFactorRequired))
 }
 
-fn passes(cx: &mut Context<'_>, objection: Option<FailureReason>) -> bool {
+/// Writes an objection to the audit row, and returns true if there is none.
+pub(super) fn passes(cx: &mut Context<'_>, objection: Option<FailureReason>) -> bool {
     objection.inspect(|reason| cx.record_failure_reason(*reason)).is_none()
 }
 
@@ -183,25 +182,6 @@ pub(crate) fn is_in_grace(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool
         return Ok(false);
     }
     Ok(Enrollment::load(cx, user)?.is_new())
-}
-
-/// Returns the tokens that the application accepts, or `None` if it rejects them all. The audit row then says why.
-pub(super) fn allowed_tokens<'s>(
-    cx: &mut Context<'_>,
-    serials: &'s [Serial],
-) -> Result<Option<Cow<'s, [Serial]>>, Stop> {
-    let Some(application) = cx.login.application().cloned() else { return Ok(Some(serials.into())) };
-    let (mut allowed, mut objection) = (Vec::new(), None);
-    for serial in serials {
-        match token_objection(cx, &application, serial)? {
-            None => allowed.push(serial.clone()),
-            reason => objection = objection.max(reason),
-        }
-    }
-    // A lost token must not hide why the others are rejected.
-    let has_candidate =
-        allowed.iter().any(|serial| cx.view.token(serial).is_some_and(|token| !is_lost(&token)));
-    Ok((has_candidate || passes(cx, objection)).then_some(allowed.into()))
 }
 
 /// Returns the reason if the application does not accept this token, whatever its state.

@@ -24,6 +24,7 @@
 
 mod assumed;
 mod challenge_types;
+mod eligible;
 mod forward_target;
 mod input;
 mod outcome;
@@ -53,7 +54,6 @@ use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::password::has_encoding_errors;
-use crate::decide::person::account_status;
 use crate::decide::pin::{PinCheck, PinOtpSplit};
 use crate::decide::protection;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
@@ -71,6 +71,7 @@ use crate::user::Serial;
 use crate::user::user_input::is_garbled;
 
 use challenge_types::ChallengeTypes;
+pub(super) use eligible::eligible_tokens;
 pub(crate) use input::LoginInput;
 pub(crate) use outcome::append_audit_detail;
 use state::{CandidateToken, CheckResult, CheckedToken, Interruption};
@@ -80,7 +81,7 @@ fn has_challenge_data(options: &BTreeMap<String, String>) -> bool {
     options.contains_key("data") || options.contains_key("challenge")
 }
 
-/// Checks a login against each token in order.
+/// Gathers the eligible tokens and the rules for PINs and challenges, and then checks the login against each token in order.
 pub(crate) fn check_tokens(
     cx: &mut Context<'_>,
     login: LoginInput<'_>,
@@ -93,10 +94,9 @@ pub(crate) fn check_tokens(
     if !protection::admit_tokens(cx, login.auth, serials) {
         return Ok(Verdict::default());
     }
-    let Some(serials) = account_status::allowed_tokens(cx, login.auth.user, serials)? else {
+    let Some(serials) = eligible_tokens(cx, login.auth.user, serials)? else {
         return Ok(Verdict::default());
     };
-    let Some(serials) = application::allowed_tokens(cx, &serials)? else { return Ok(Verdict::default()) };
     let serials = &*serials;
     let owner = implied_user(cx, login.auth, serials)?;
     let login =
@@ -138,10 +138,9 @@ pub(crate) fn trigger_token_challenges(
     if !protection::admit_tokens(cx, auth, serials) || !application::may_skip_first_factor(cx) {
         return Ok(Verdict::default());
     }
-    let Some(serials) = account_status::allowed_tokens(cx, None, serials)? else {
+    let Some(serials) = eligible_tokens(cx, None, serials)? else {
         return Ok(Verdict::default());
     };
-    let Some(serials) = application::allowed_tokens(cx, &serials)? else { return Ok(Verdict::default()) };
     let serials = &*serials;
     let mut tokens = Vec::new();
     for serial in serials {

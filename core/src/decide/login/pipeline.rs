@@ -7,6 +7,9 @@
 //! 5. Check the credential.
 //! 6. Grant the login.
 //! 7. Add what the client is told besides the result, and store the reply.
+//!
+//! The user and the state of their account are established once, in steps 3 and 4. Each policy is looked up by the step
+//! that needs it and no earlier, because a lookup can ask a directory for groups, add a note or refuse the request.
 
 use super::authorize::LoginUser;
 use super::detail::add_detail;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use self::offline_refill::OfflineCredentials;
 use super::application;
-use super::attempt::append_audit_detail;
+use super::attempt::{append_audit_detail, eligible_tokens};
 use super::authorize::{LoginUser, implied_user};
 use super::check_request::Check;
 use super::forward_relay;
@@ -24,7 +24,6 @@ use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, TokenToChallenge, origin};
 use crate::decide::directory::user::{KnownUser, UserParams, non_empty, tokens_of};
-use crate::decide::person::account_status;
 use crate::decide::policy_lookup::{resolve_owner, resolve_owner_or_fail};
 use crate::decide::rights::require_user;
 use crate::decide::rights::token_selection::audit_serials;
@@ -233,10 +232,9 @@ impl TriggerChallenge {
             return Ok(verdict);
         }
         let serials = check.tokens(cx, Some(user));
-        let Some(serials) = account_status::allowed_tokens(cx, Some(user), &serials)? else {
+        let Some(serials) = eligible_tokens(cx, Some(user), &serials)? else {
             return Ok(Verdict::default());
         };
-        let Some(serials) = application::allowed_tokens(cx, &serials)? else { return Ok(Verdict::default()) };
         let tokens: Vec<TokenToChallenge> =
             serials.iter().filter_map(|serial| challenge_target(cx, user, serial.clone())).collect();
         if tokens.is_empty() {

@@ -6,7 +6,6 @@
 //!
 //! Other restrictions, such as a locked account, apply only when the directory checks the password.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::{block, departure};
@@ -255,36 +254,4 @@ pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool
         cx.audit.token_type = token.token_type.stored_name().into();
     }
     Ok(false)
-}
-
-/// Returns the tokens that may be used for a login, or `None` if there is an objection to all of them.
-///
-/// Without a user, each token's owner is checked.
-pub(crate) fn allowed_tokens<'s>(
-    cx: &mut Context<'_>,
-    user: Option<&KnownUser>,
-    serials: &'s [Serial],
-) -> Result<Option<Cow<'s, [Serial]>>, Stop> {
-    let mut allowed = Cow::Borrowed(serials);
-    if let Some(user) = user
-        && !account_status_allows(cx, user)?
-    {
-        return Ok(None);
-    }
-    let mut objection = None;
-    for serial in serials {
-        let is_allowed = match user {
-            Some(_) => BlockReason::check_token(cx, user, serial)?
-                .inspect(|found| objection = Some(*found))
-                .is_none(),
-            None => allows_token(cx, serial)?,
-        };
-        if !is_allowed {
-            allowed.to_mut().retain(|other| other != serial);
-        }
-    }
-    if let Some(objection) = objection.filter(|_| allowed.is_empty()) {
-        objection.record(cx);
-    }
-    Ok((serials.is_empty() || !allowed.is_empty()).then_some(allowed))
 }
