@@ -36,3 +36,25 @@ impl TokenHolder {
         PolicyTarget { user: Some(Identity { realm: Some(realm.as_str()), ..identity }), realm: Some(realm) }
     }
 }
+
+/// Returns true if `lookup` finds the flag on for the user. Without one, any of the token's realms counts, or else the
+/// default realm.
+pub(crate) fn applies_to_token(
+    cx: &mut Context<'_>,
+    lookup: fn(&mut Context<'_>, &Action<bool>, PolicyTarget<'_>) -> Result<bool, Stop>,
+    action: &Action<bool>,
+    user: Option<&KnownUser>,
+    token: &TokenV1,
+) -> Result<bool, Stop> {
+    if let Some(user) = user {
+        return lookup(cx, action, PolicyTarget::user(user));
+    }
+    let holder = TokenHolder::of(cx, action, token)?;
+    let default_realm = cx.view.configuration().settings.default_realm().filter(|_| token.realms.is_empty());
+    for realm in token.realms.iter().chain(&default_realm) {
+        if lookup(cx, action, holder.in_realm(realm))? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}

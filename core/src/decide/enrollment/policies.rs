@@ -109,6 +109,18 @@ impl EnrollmentScope {
     }
 }
 
+/// Checks all limits for one new, active token in the user's realm.
+pub(crate) fn check_limits_for_user(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serial: &Serial,
+    token_type: TokenType,
+) -> Result<(), Stop> {
+    let scope = EnrollmentScope::for_user(user);
+    check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
+    check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &scope.realms)
+}
+
 /// Checks that the new tokens keep their owner within `maxtoken` and `maxtoken<TYPE>`. No token is counted twice.
 pub(crate) fn check_owner_limits(
     cx: &mut Context<'_>,

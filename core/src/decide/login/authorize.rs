@@ -193,13 +193,7 @@ impl LoginUser {
     }
 
     pub(crate) fn as_known_user(&self) -> Option<&KnownUser> {
-        match &self.resolution {
-            UserResolution::Known(user) => Some(user),
-            UserResolution::NoUser
-            | UserResolution::Unknown(_)
-            | UserResolution::Ambiguous(_)
-            | UserResolution::Unavailable(..) => None,
-        }
+        if let UserResolution::Known(user) = &self.resolution { Some(user) } else { None }
     }
 }
 

@@ -7,7 +7,6 @@
 use crate::context::assumption::TokenlessRule;
 use crate::decide::login::verdict::UsedToken;
 use crate::decision::availability::Availability;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::attempt::append_audit_detail;
@@ -17,7 +16,7 @@ use crate::context::Context;
 use crate::decide::challenge::is_probably_challenge_response;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::key_counters::was_used_by_owner;
-use crate::decide::enrollment::policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
+use crate::decide::enrollment::policies::check_limits_for_user;
 use crate::decide::password::{self, AmbiguousInput, OtpFormat, PasswordResult};
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::pin::{PinOtpSplit, store_pin};
@@ -329,8 +328,7 @@ fn assign(
     pin: Option<Pin>,
 ) -> Result<Option<Verdict>, Stop> {
     let TokenMatch { serial, token, usage, proof, .. } = hit;
-    let realms = vec![user.realm.clone()];
-    match check_token_limits(cx, user, &serial, token.token_type, &realms) {
+    match check_limits_for_user(cx, user, &serial, token.token_type) {
         Err(Stop::Refuse(refusal)) => {
             cx.note(&format!("not assigned: {refusal}"));
             return Ok(None);
@@ -340,7 +338,7 @@ fn assign(
     let rules = token.token_type.rules();
     let mut token = Arc::unwrap_or_clone(token);
     token.owner = Some(user.owner.clone());
-    token.realms = realms;
+    token.realms = vec![user.realm.clone()];
     token.pin = pin.unwrap_or(token.pin);
     let mut usage = Arc::unwrap_or_clone(usage);
     rules.advance(&mut usage, proof);
@@ -365,16 +363,4 @@ fn assign(
     cx.view.put_token(&serial, token);
     cx.view.put_usage(&serial, usage);
     Ok(Some(Verdict::verified_by(used)))
-}
-
-fn check_token_limits(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    serial: &Serial,
-    token_type: TokenType,
-    realms: &[RealmName],
-) -> Result<(), Stop> {
-    let scope = EnrollmentScope::for_user(user);
-    check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
-    check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), realms)
 }

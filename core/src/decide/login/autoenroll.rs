@@ -2,7 +2,7 @@
 
 mod device;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::attempt::append_audit_detail;
 use super::autoassign::verified_password;
@@ -18,7 +18,7 @@ use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::draft::{new_draft, store};
 use crate::decide::enrollment::pending::EnrollmentOrigin;
 use crate::decide::enrollment::policies::{
-    EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, generate_email_pin, stored_pin,
+    EnrollmentScope, PinStorage, check_limits_for_user, generate_email_pin, stored_pin,
 };
 use crate::decide::messages::compose::notification_provider;
 use crate::decide::messages::outbox::send_pin_email;
@@ -175,8 +175,7 @@ fn enroll(
     draft.token.description = format!("auto enrolled for {}@{}", user.login, user.realm).into();
     draft.token.owner = Some(user.owner.clone());
     draft.token.realms = vec![user.realm.clone()];
-    check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
-    check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &draft.token.realms)?;
+    check_limits_for_user(cx, user, &serial, token_type)?;
     let storage = PinStorage { reversible: false, realms: &draft.token.realms };
     draft.token.pin = match notification_provider(cx, &NOTIFY_AUTOENROLLMENT, user)? {
         None => stored_pin(cx, &scope, &serial, password, storage)?,

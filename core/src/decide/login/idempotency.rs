@@ -59,26 +59,15 @@ impl<'a> Retry<'a> {
 
 /// Returns an unambiguous encoding of everything the reply depends on, including secrets.
 pub(super) fn fingerprint(check: &Check, kind: &str) -> SecretText {
-    encode_parts(
-        &check.user,
-        [
-            Some(kind),
-            check.serial.as_deref(),
-            check.token_type.as_deref(),
-            check.transaction_id.as_deref(),
-            check.pass.as_ref().map(SecretText::expose),
-            check.auth_info.then_some("auth_info"),
-        ],
-        &check.options,
-    )
-}
-
-/// Prefixes each part with its length, so that different inputs never encode to the same string.
-fn encode_parts(
-    user: &UserParams,
-    parts: [Option<&str>; 6],
-    options: &std::collections::BTreeMap<String, String>,
-) -> SecretText {
+    let Check { user, options, .. } = check;
+    let parts = [
+        Some(kind),
+        check.serial.as_deref(),
+        check.token_type.as_deref(),
+        check.transaction_id.as_deref(),
+        check.pass.as_ref().map(SecretText::expose),
+        check.auth_info.then_some("auth_info"),
+    ];
     let user = [Some(user.user.as_str()), user.realm.as_deref(), user.res_conf.as_deref()];
     let options = options.iter().flat_map(|(name, value)| [Some(name.as_str()), Some(value.as_str())]);
     let parts = user.into_iter().chain(parts).chain(options);
@@ -86,6 +75,7 @@ fn encode_parts(
     let mut text = String::with_capacity(
         parts.clone().map(|part| part.map_or(1, |part| part.len() + LENGTH_PREFIX_MAX)).sum(),
     );
+    // Each part has its length as a prefix, so that different inputs never encode to the same string.
     for part in parts {
         match part {
             Some(part) => {
@@ -338,20 +328,16 @@ fn from_record(stored: &ReplyV1) -> (Verdict, Option<LoginNames>) {
     let auth_info = stored.auth_info.as_ref();
     let verdict = Verdict {
         status: Grant::stored_in(stored).map_or(LoginStatus::Rejected, LoginStatus::Granted),
-        declined: false,
         warning,
         attributes,
         offline: offline.and_then(|(serial, name, info)| {
             Some(OfflineData { serial, token_type: TokenType::find(&name)?.stored_name(), info })
         }),
-        ms_chap: None,
-        relayed: None,
-        wait: None,
         auth_info: auth_info
             .map(|all| all.iter().map(|(name, length)| (name.to_string(), *length)).collect()),
         challenge,
         detail,
-        token: None,
+        ..Verdict::default()
     };
     (verdict, names)
 }

@@ -155,7 +155,10 @@ pub struct Poll {
     pub signature: String,
 }
 
-const INVALID_SIGNATURE_MESSAGE: &str = "Could not verify signature!";
+fn check_clock(cx: &Context<'_>, timestamp: &str, skew_seconds: u64) -> Result<(), Refusal> {
+    let refusal = || Refusal::Invalid("the phone's clock is out of sync".into()).about("timestamp");
+    is_fresh_timestamp(cx.facts.now, timestamp, skew_seconds).then_some(()).ok_or_else(refusal)
+}
 
 /// Verifies that `text` was signed by the phone paired with the token, and returns the token.
 fn verify_signature(
@@ -168,7 +171,7 @@ fn verify_signature(
     let token = cx.view.token(&serial);
     let token = token.filter(|token| Phone { serial: &serial, token }.verify_signature(text, signature));
     // Use one message for both failures, to prevent serial enumeration.
-    token.map(|token| (serial, token)).ok_or_else(|| Refusal::Denied(INVALID_SIGNATURE_MESSAGE.into()))
+    token.map(|token| (serial, token)).ok_or_else(|| Refusal::Denied("Could not verify signature!".into()))
 }
 
 impl Request for Poll {
@@ -179,11 +182,7 @@ impl Request for Poll {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        if !is_fresh_timestamp(cx.facts.now, &self.timestamp, POLL_SKEW_SECONDS) {
-            return Err(Refusal::Invalid("the phone's clock is out of sync".into())
-                .about("timestamp")
-                .into());
-        }
+        check_clock(cx, &self.timestamp, POLL_SKEW_SECONDS)?;
         let text = format!("{}|{}", self.serial, self.timestamp);
         let (serial, token) = verify_signature(cx, &self.serial, &text, &self.signature)?;
         let mut all = Vec::new();
@@ -314,11 +313,7 @@ impl Request for UpdatePushAddress {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if !is_fresh_timestamp(cx.facts.now, &self.timestamp, ADDRESS_SKEW_SECONDS) {
-            return Err(Refusal::Invalid("the phone's clock is out of sync".into())
-                .about("timestamp")
-                .into());
-        }
+        check_clock(cx, &self.timestamp, ADDRESS_SKEW_SECONDS)?;
         let text = format!("{}|{}|{}", self.address, self.serial, self.timestamp);
         verify_signature(cx, &self.serial, &text, &self.signature)?;
         Ok(())

@@ -7,22 +7,15 @@ use crate::decide::stored::tokens::remove_token;
 use crate::decide::usage::limits::scope_paths;
 use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::PURGE_ROLLOUT_TOKEN;
-use crate::record::{IndexKey, InfoValue, TokenV1};
-use crate::state::serials;
+use crate::record::{InfoValue, TokenV1};
 use crate::user::Serial;
 
 /// Deletes the owner's rollout tokens after a login with a regular token, if a policy requires it.
 pub(crate) fn purge(cx: &mut Context<'_>, user: Option<&KnownUser>, used: &TokenV1) -> Result<(), Stop> {
     let Some(owner) = used.owner.as_ref().filter(|_| !is_rollout_token(used)) else { return Ok(()) };
-    let mut token_count = 0_usize;
-    let mut rollout_tokens = Vec::new();
-    for serial in serials(cx.view.index(&IndexKey::TokensOfOwner(owner.clone()))) {
-        token_count += 1;
-        if cx.view.token(&serial).is_some_and(|token| is_rollout_token(&token)) {
-            rollout_tokens.push(serial);
-        }
-    }
-    if token_count < 2 || rollout_tokens.is_empty() {
+    let owned = cx.view.owned_tokens(owner).filter(|(_, token)| is_rollout_token(token));
+    let rollout_tokens: Vec<Serial> = owned.map(|(serial, _)| serial).collect();
+    if rollout_tokens.is_empty() {
         return Ok(());
     }
     let owner = match user {

@@ -47,19 +47,19 @@ pub(crate) fn decide_login(
     } else {
         None
     };
-    match bypass.inspect(|bypass| cx.record_rule(bypass.rule())) {
-        Some(OtpBypass::Setting) => return Ok(exempt(cx, login_method::BY_NO_TOKEN_SETTING)),
-        Some(OtpBypass::Passthru) if autoassign::verified_password(cx, user, check)?.is_some() => {
-            return Ok(exempt(cx, login_method::BY_PASSTHRU));
-        }
-        Some(OtpBypass::Passthru) => {
+    if let Some(rule) = bypass {
+        cx.record_rule(rule);
+        let method = if rule == TokenlessRule::NoTokenSetting {
+            login_method::BY_NO_TOKEN_SETTING
+        } else if rule == TokenlessRule::NoTokenPolicy {
+            login_method::BY_NO_TOKEN_POLICY
+        } else if autoassign::verified_password(cx, user, check)?.is_some() {
+            login_method::BY_PASSTHRU
+        } else {
             record_password_failure(cx, user);
             return Ok(Verdict::default());
-        }
-        Some(OtpBypass::PassOnNoToken) => {
-            return Ok(exempt(cx, login_method::BY_NO_TOKEN_POLICY));
-        }
-        None => {}
+        };
+        return Ok(exempt(cx, method));
     }
     if ownership.permits(cx, user, &FORWARD_SERVER)?
         && let Some(verdict) = try_forward_without_token(cx, user, check)?
@@ -110,46 +110,26 @@ pub(super) fn log_in_during_grace(
     Ok(Verdict::default())
 }
 
-/// A rule that lets users without a token log in without an OTP.
-#[derive(Clone, Copy)]
-enum OtpBypass {
-    /// The `PassOnUserNoToken` setting, which accepts any input.
-    Setting,
-    /// The `passthru` policy, which accepts the resolver password.
-    Passthru,
-    /// The `passOnNoToken` policy, which accepts any input.
-    PassOnNoToken,
-}
-
-impl OtpBypass {
-    const fn rule(self) -> TokenlessRule {
-        match self {
-            Self::Setting => TokenlessRule::NoTokenSetting,
-            Self::Passthru => TokenlessRule::Passthru,
-            Self::PassOnNoToken => TokenlessRule::NoTokenPolicy,
-        }
-    }
-}
-
-/// Returns the first rule that lets the user log in without an OTP.
+/// Returns the first rule that lets the user log in without an OTP. `passthru` accepts the resolver password, and the
+/// other two any input.
 fn find_bypass(
     cx: &mut Context<'_>,
     user: &KnownUser,
     ownership: TokenOwnership,
-) -> Result<Option<OtpBypass>, Stop> {
+) -> Result<Option<TokenlessRule>, Stop> {
     let target = PolicyTarget::user(user);
     if ownership.is_tokenless(user)
         && cx.view.configuration().settings.allows_users_without_token()
         && value(cx, &PASS_ON_NO_TOKEN, target)? != Some(false)
     {
-        return Ok(Some(OtpBypass::Setting));
+        return Ok(Some(TokenlessRule::NoTokenSetting));
     }
     if is_set(cx, &PASSTHRU, target)? && ownership.permits(cx, user, &PASSTHRU)? {
-        return Ok(Some(OtpBypass::Passthru));
+        return Ok(Some(TokenlessRule::Passthru));
     }
     let is_enabled =
         is_on(cx, &PASS_ON_NO_TOKEN, target)? && ownership.permits(cx, user, &PASS_ON_NO_TOKEN)?;
-    Ok(is_enabled.then_some(OtpBypass::PassOnNoToken))
+    Ok(is_enabled.then_some(TokenlessRule::NoTokenPolicy))
 }
 
 /// Returns true if the user has no token, and an exemption would accept this input once nothing is forwarded.
@@ -160,8 +140,8 @@ pub(super) fn is_explained_by_exemption(
 ) -> Result<bool, Stop> {
     let enrollment = Enrollment::without_forwarding(cx, user)?;
     Ok(match find_bypass(cx, user, enrollment.anywhere())? {
-        Some(OtpBypass::Setting | OtpBypass::PassOnNoToken) => true,
-        Some(OtpBypass::Passthru) => password::verify(cx, user, pass)?.is_correct(),
+        Some(TokenlessRule::NoTokenSetting | TokenlessRule::NoTokenPolicy) => true,
+        Some(_) => password::verify(cx, user, pass)?.is_correct(),
         None => false,
     })
 }

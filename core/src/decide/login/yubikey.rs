@@ -80,19 +80,18 @@ impl Request for CheckYubikey {
         }
         // A forwarded login names its token only in the audit row.
         let token = cx.view.token(&used.map_or_else(|| Serial::from(&*cx.audit.serial), |used| used.serial));
-        let owner = match token.as_ref().and_then(|token| token.owner.as_ref()) {
-            Some(owner) => match user_by_id(cx, owner)? {
-                UserLookup::Entry(entry) => Some(entry.login.clone()),
-                UserLookup::Absent | UserLookup::Unavailable(_) => None,
-            },
-            None => None,
+        let found = token.as_ref().and_then(|token| token.owner.as_ref()).map(|owner| user_by_id(cx, owner));
+        let login = if let Some(UserLookup::Entry(entry)) = found.transpose()? {
+            entry.login.clone()
+        } else {
+            String::new()
         };
         let realm = cx.login_rules().realm.as_ref();
         let realm = realm
             .or_else(|| token.as_ref()?.realms.iter().find(|realm| realm.as_str() != ADMIN_REALM))
             .map(ToString::to_string)
             .unwrap_or_default();
-        Ok(YubikeyVerdict { accepted, owner: Some((owner.unwrap_or_default(), realm)), detail })
+        Ok(YubikeyVerdict { accepted, owner: Some((login, realm)), detail })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Combines the per-token results into a verdict and writes the changes.
 
-use super::forward_target::{TargetUpdate, update_target};
+use super::forward_target::update_target;
 use super::state::is_unconfirmed_push;
 use std::sync::Arc;
 
@@ -62,14 +62,8 @@ impl TokenChecker<'_> {
             self.write(cx, candidate);
         }
         for candidate in &candidates {
-            let accepted = matches!(candidate.result, CheckResult::Valid { .. });
             let has_failed = valid == 0 && failure_scope.includes(candidate);
-            let change = match (accepted, has_failed) {
-                (true, _) => TargetUpdate::Accepted { login_succeeded: valid == 1 },
-                (false, true) => TargetUpdate::Failed,
-                (false, false) => TargetUpdate::ResyncOnly,
-            };
-            update_target(cx, self.login.auth.user, candidate, &change)?;
+            update_target(cx, self.login.auth.user, candidate, valid == 1, has_failed)?;
         }
         if verdict.is_verified()
             && let Some(used) = candidates.iter().find(|one| matches!(one.result, CheckResult::Valid { .. }))

@@ -1,7 +1,7 @@
 //! Counts wrong OTPs in requests that also trigger a challenge or poll for a push. Such a request is not a failure in
 //! itself. However, a correct OTP in it would have been accepted, so a wrong OTP must count as a failed attempt.
 
-use super::forward_target::{TargetUpdate, update_target};
+use super::forward_target::update_target;
 use super::state::is_unconfirmed_push;
 use super::{CheckResult, CheckedToken, Context, TokenChecker};
 use crate::audit::reason::FailureReason;
@@ -82,7 +82,7 @@ impl TokenChecker<'_> {
             let mut usage = cx.view.usage(serial);
             lockout::record_failure(cx, user, (serial, &candidate.token), &mut usage)?;
             cx.view.put(key::Usage(serial.clone()), usage);
-            update_target(cx, user, candidate, &TargetUpdate::Failed)?;
+            update_target(cx, user, candidate, false, true)?;
             cx.note(&format!("token {serial}: the input counts as a wrong OTP"));
         }
         Ok(verdict)
