@@ -3,7 +3,6 @@
 //! Like any token that awaits verification, a pending token is disabled until its first valid response. In addition, a
 //! new enrollment replaces an abandoned one, and the finished token may replace an older token.
 
-use crate::decide::person::factor::CANCELLED;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -214,11 +213,4 @@ pub(crate) fn require_verification(token: &mut TokenV1) {
 pub(crate) fn activate(token: &mut TokenV1) {
     token.active = true;
     token.info.remove(UNVERIFIED_KEY);
-}
-
-/// Keeps an OTP from activating the token. It stays unverified until an administrator enables it by its serial.
-pub(crate) fn cancel_verification(token: &mut TokenV1) {
-    if let Some(mark) = token.info.get_mut(UNVERIFIED_KEY) {
-        *mark = InfoValue::Text(CANCELLED.into());
-    }
 }

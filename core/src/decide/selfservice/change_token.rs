@@ -159,7 +159,8 @@ fn resync_within_limit(
         cx.note(&format!("{serial}: {}", FailureReason::UnfamiliarNetwork.sentence()));
         return Ok(false);
     }
-    let is_match = resync(cx, serial, first, second)?;
+    let resync = Resync { otp1: first.clone(), otp2: second.clone(), ..Resync::default() };
+    let is_match = resync.resync_token(cx, serial)?;
     if !is_match && unfamiliar::applies(cx, token) {
         lockout::record_unfamiliar_failure(cx, auth.user, (serial, token))?;
     }
@@ -253,13 +254,4 @@ fn enable(cx: &mut Context<'_>, session: &Session, serial: &Serial, token: &Toke
     check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
     change_token(cx, serial, |token| token.active = true);
     Ok(())
-}
-
-fn resync(
-    cx: &mut Context<'_>,
-    serial: &Serial,
-    first: &SecretText,
-    second: &SecretText,
-) -> Result<bool, Stop> {
-    Resync { otp1: first.clone(), otp2: second.clone(), ..Resync::default() }.resync_token(cx, serial)
 }

@@ -16,11 +16,13 @@ pub(crate) use self::triggers::has_new_credential;
 use self::triggers::{RevocationKind, revocation_kind};
 use crate::context::Context;
 use crate::context::view::TokenChange;
-use crate::decide::enrollment::pending::{cancel_verification, is_pending};
-use crate::decide::person::factor::{PAIRING_WITHDRAWN, is_unverified};
+use crate::decide::enrollment::pending::is_pending;
+use crate::decide::person::factor::{CANCELLED, PAIRING_WITHDRAWN, is_unverified};
 use crate::decision::Stop;
 use crate::record::token_info::FORWARD_SERIAL;
-use crate::record::{IndexKey, InfoValue, PAIRING_STATE_KEY, TokenType, TokenV1, key, token_info};
+use crate::record::{
+    IndexKey, InfoValue, PAIRING_STATE_KEY, TokenType, TokenV1, UNVERIFIED_KEY, key, token_info,
+};
 use crate::state::stored_tokens;
 use crate::user::{Owner, Serial};
 
@@ -95,8 +97,9 @@ fn cancel_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     }
     if is_pending(token) {
         sessions::revoke_links(cx, serial, token);
-    } else {
-        cancel_verification(&mut stopped);
+    } else if let Some(mark) = stopped.info.get_mut(UNVERIFIED_KEY) {
+        // The token stays unverified until an administrator enables it by its serial.
+        *mark = InfoValue::Text(CANCELLED.into());
     }
     if stopped != *token {
         cx.view.put_token(serial, stopped);

@@ -55,34 +55,18 @@ pub enum TokenProperty {
 }
 
 /// The `admin/set` parameters, in processing order.
-const PROPERTY_NAMES: [&str; 17] = [
-    "pin",
-    "MaxFailCount",
-    "SyncWindow",
-    "description",
-    "CounterWindow",
-    "OtpLen",
-    "hashlib",
-    "timeWindow",
-    "timeStep",
-    "timeShift",
-    "countAuth",
-    "countAuthMax",
-    "countAuthSuccess",
-    "countAuthSuccessMax",
-    "validityPeriodStart",
-    "validityPeriodEnd",
-    "phone",
-];
+const USAGE: &str = "pin, MaxFailCount, SyncWindow, description, CounterWindow, OtpLen, hashlib, timeWindow, timeStep, \
+    timeShift, countAuth, countAuthMax, countAuthSuccess, countAuthSuccessMax, validityPeriodStart, \
+    validityPeriodEnd, phone";
 
 impl TokenProperty {
     /// Parses a request parameter with a case-insensitive name. Returns `None` for unknown names.
     pub fn parse(name: &str, value: &str) -> Result<Option<Self>, Refusal> {
-        let Some(name) = PROPERTY_NAMES.iter().find(|known| known.eq_ignore_ascii_case(name)) else {
+        let Some(name) = USAGE.split(", ").find(|known| known.eq_ignore_ascii_case(name)) else {
             return Ok(None);
         };
         let number = || parse_int(name, value, u32::MAX);
-        Ok(Some(match *name {
+        Ok(Some(match name {
             "pin" => Self::Pin(SecretText::from(value)),
             "MaxFailCount" => Self::MaxFailCount(number()?),
             "SyncWindow" => Self::SyncWindow(parse_int(name, value, WINDOW_MAX)?),
@@ -111,7 +95,7 @@ impl TokenProperty {
     /// Returns the parameter name, which the API reports as `set <name>`.
     #[must_use]
     pub fn name(&self) -> &'static str {
-        PROPERTY_NAMES.get(self.position()).copied().unwrap_or_default()
+        USAGE.split(", ").nth(self.position()).unwrap_or_default()
     }
 
     const fn position(&self) -> usize {
@@ -215,10 +199,6 @@ impl Request for SetProperties {
         Ok(results)
     }
 }
-
-const USAGE: &str = "pin, MaxFailCount, SyncWindow, description, CounterWindow, OtpLen, hashlib, timeWindow, timeStep, \
-                     timeShift, countAuth, countAuthMax, countAuthSuccess, countAuthSuccessMax, validityPeriodStart, \
-                     validityPeriodEnd, phone";
 
 impl ChangesTokens for SetProperties {
     /// Changing the PIN has its own permission. All other properties require `set`, because even the phone number is
@@ -359,7 +339,7 @@ mod tests {
                 ("pin", "1234"),
             ],
         );
-        let order: Vec<&str> = PROPERTY_NAMES.iter().copied().filter(|name| *name != "timeStep").collect();
+        let order: Vec<&str> = USAGE.split(", ").filter(|name| *name != "timeStep").collect();
         let reply = state.run(&request).unwrap();
         assert_eq!(reply, order.iter().map(|name| (*name, 1)).collect::<Vec<_>>());
         let token = state.token("H1");
@@ -471,7 +451,7 @@ mod tests {
         state.caller.administrator = Some(root_admin());
         add_token(&mut state, "L1", None, &["lab"]);
         let is_denied = |result| matches!(result, Err(Refusal::NotAllowed(_)));
-        for name in PROPERTY_NAMES {
+        for name in USAGE.split(", ") {
             let value = if name.starts_with("validity") { "01/01/30 00:00" } else { "1" };
             let value = if name == "hashlib" { "sha1" } else { value };
             let right = if name == "pin" { "setOTPPIN" } else { "set" };

@@ -10,7 +10,7 @@ use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{InfoValue, TokenV1};
+use crate::record::InfoValue;
 use crate::time::UnixMillis;
 use crate::time::validity_date::format_validity;
 use crate::user::Serial;
@@ -41,53 +41,22 @@ pub struct SetValidity {
     pub parameters: BTreeMap<String, String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Limit {
-    key: &'static str,
-    /// `None` removes the limit.
-    value: Option<InfoValue>,
-}
-
-impl Limit {
-    /// Parses a request parameter, returning `None` if it is not a limit. The value is `unlimited`, a login count or a
-    /// Unix timestamp.
-    fn parse(name: &str, value: &str) -> Result<Option<Self>, Refusal> {
-        let Some(&(name, key)) = LIMITS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)) else {
-            return Ok(None);
-        };
-        let value = value.trim();
-        if value.eq_ignore_ascii_case(UNLIMITED) {
-            return Ok(Some(Self { key, value: None }));
-        }
-        let invalid = |problem: &str| {
-            Refusal::invalid(
-                name,
-                text!(error_value_neither_problem_nor, value, problem, unlimited = UNLIMITED),
-            )
-        };
-        let value = if key.starts_with("validity") {
-            let instant = value.parse().map(UnixMillis::from_seconds).ok();
-            let instant = instant.filter(|at| VALID_YEARS.contains(&at.to_civil().year()));
-            let instant =
-                instant.ok_or_else(|| invalid("a number of seconds since 1970, up to the year 2068"))?;
-            InfoValue::Text(format_validity(instant).into())
-        } else {
-            let count: u32 = value.parse().map_err(|_| invalid("a number of logins"))?;
-            InfoValue::Integer(i64::from(count))
-        };
-        Ok(Some(Self { key, value: Some(value) }))
+/// Parses `unlimited`, which removes the limit, or else a login count or a Unix timestamp.
+fn parse_limit(name: &str, value: &str) -> Result<Option<InfoValue>, Refusal> {
+    if value.eq_ignore_ascii_case(UNLIMITED) {
+        return Ok(None);
     }
-
-    fn apply(&self, token: &mut TokenV1) {
-        match &self.value {
-            Some(value) => {
-                token.info.insert(self.key.into(), value.clone());
-            }
-            None => {
-                token.info.remove(self.key);
-            }
-        }
+    let invalid = |problem: &str| {
+        Refusal::invalid(name, text!(error_value_neither_problem_nor, value, problem, unlimited = UNLIMITED))
+    };
+    if !name.starts_with("validity") {
+        let count: u32 = value.parse().map_err(|_| invalid("a number of logins"))?;
+        return Ok(Some(InfoValue::Integer(count.into())));
     }
+    let instant = value.parse().map(UnixMillis::from_seconds).ok();
+    let instant = instant.filter(|at| VALID_YEARS.contains(&at.to_civil().year()));
+    let instant = instant.ok_or_else(|| invalid("a number of seconds since 1970, up to the year 2068"))?;
+    Ok(Some(InfoValue::Text(format_validity(instant).into())))
 }
 
 impl Request for SetValidity {
@@ -97,8 +66,12 @@ impl Request for SetValidity {
         if self.serials.is_empty() {
             return Err(Refusal::MissingParameter("tokens").into());
         }
-        let limits = self.parameters.iter().map(|(name, value)| Limit::parse(name, value));
-        let limits: Vec<Limit> = limits.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect();
+        let mut limits = Vec::new();
+        for (given, value) in &self.parameters {
+            if let Some(&(name, key)) = LIMITS.iter().find(|(known, _)| known.eq_ignore_ascii_case(given)) {
+                limits.push((key, parse_limit(name, value.trim())?));
+            }
+        }
         let mut serials: Vec<Serial> =
             self.serials.iter().map(|serial| Serial::from(serial.as_str())).collect();
         require_permission_for_tokens(cx, &admin::SET, &serials)?;
@@ -108,9 +81,14 @@ impl Request for SetValidity {
             cx.audit.serial = self.serials.join(" ").into();
         }
         for serial in &serials {
-            change_token(cx, serial, |token| limits.iter().for_each(|limit| limit.apply(token)));
+            change_token(cx, serial, |token| {
+                for (key, value) in &limits {
+                    token.info.remove(*key);
+                    token.info.extend(value.clone().map(|value| ((*key).into(), value)));
+                }
+            });
         }
-        let names: Vec<&str> = limits.iter().map(|limit| limit.key).collect();
+        let names: Vec<&str> = limits.iter().map(|(key, _)| *key).collect();
         cx.audit.action_detail = names.join(", ").into();
         cx.audit.success = !serials.is_empty();
         Ok(())
@@ -185,7 +163,7 @@ mod tests {
             // The year 2100 would be read back as 2000.
             ("validityPeriodEnd", "4102444800"),
         ] {
-            assert!(Limit::parse(name, value).is_err(), "{name}={value}");
+            assert!(parse_limit(name, value).is_err(), "{name}={value}");
         }
         let mut state = TestState::with_users();
         assert_eq!(state.run(&SetValidity::default()), Err(Refusal::MissingParameter("tokens")));

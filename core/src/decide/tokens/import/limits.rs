@@ -111,15 +111,10 @@ impl<'a> Limits<'a> {
         realm: &RealmName,
     ) -> Result<(), Stop> {
         let Some(max) = value(cx, &TOKENCOUNT, policy_scope.subject(realm))? else { return Ok(()) };
-        let existing = match self.existing_counts.get(realm) {
-            Some(existing) => *existing,
-            None => {
-                let existing = count_active_tokens(cx, realm, &BTreeSet::new())
-                    + self.added_by_earlier_batches.active_count(realm);
-                self.existing_counts.insert(realm.clone(), existing);
-                existing
-            }
-        };
+        let existing = *self.existing_counts.entry(realm.clone()).or_insert_with(|| {
+            count_active_tokens(cx, realm, &BTreeSet::new())
+                + self.added_by_earlier_batches.active_count(realm)
+        });
         let count = existing + self.added.active_count(realm) + 1;
         let is_full = i64::try_from(count).unwrap_or(i64::MAX) > max;
         if is_full { Err(realm_full_error(realm, max).into()) } else { Ok(()) }
@@ -131,17 +126,13 @@ impl<'a> Limits<'a> {
         incoming: &IncomingToken<'_>,
         owner: &Owner,
     ) -> Result<(), Stop> {
-        if !self.tokens_by_owner.contains_key(owner) {
+        let owned = self.tokens_by_owner.entry(owner.clone()).or_insert_with(|| {
             let mut owned = OwnerTokens::default();
             cx.view.owned_tokens(owner).for_each(|(serial, token)| owned.add(serial, token.token_type));
-            for (serial, token_type) in
-                self.added_by_earlier_batches.tokens_by_owner.get(owner).into_iter().flatten()
-            {
-                owned.add(serial.clone(), *token_type);
-            }
-            self.tokens_by_owner.insert(owner.clone(), owned);
-        }
-        let Some(owned) = self.tokens_by_owner.get(owner) else { return Ok(()) };
+            let earlier = self.added_by_earlier_batches.tokens_by_owner.get(owner).into_iter().flatten();
+            earlier.for_each(|(serial, token_type)| owned.add(serial.clone(), *token_type));
+            owned
+        });
         let extra = usize::from(!owned.serials.contains(incoming.serial));
         let type_count = owned.type_counts.get(&incoming.token_type).copied().unwrap_or_default();
         check_owner_token_limits(
