@@ -15,10 +15,11 @@ use crate::decide::login::grant::Evidence;
 use crate::decide::login::validate::UsedToken;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::rights::device_routes::ForwardTokens;
-use crate::decide::selfservice::pin_rule::{can_choose_pin, inherit_pin, set_first_pin, set_pin};
+use crate::decide::selfservice::pin_rule::{can_choose_pin, set_first_pin, set_pin};
 use crate::decide::selfservice::session::{LINK_MARK_KEY, SelfServiceAction, Session};
 use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
 use crate::decide::stored::tokens::change_token;
+use crate::decide::tokens::losttoken::copy_pin;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::selfservice::{
@@ -229,7 +230,10 @@ fn begin(
     let has_otp_pin =
         |token: &TokenV1| token.pin != Pin::Unset && !token.token_type.rules().profile().always_checks_pin;
     match old.iter().chain(&others).find(|(_, token)| has_otp_pin(token)) {
-        Some((from, token)) => inherit_pin(cx, (from, token), serial)?,
+        Some((from, token)) => {
+            let pin = copy_pin(cx, from, token, serial)?;
+            change_token(cx, serial, |token| token.pin = pin);
+        }
         None if can_choose_pin(cx, session)? => change_token(cx, serial, |token| token.pin = Pin::Unset),
         None => {}
     }

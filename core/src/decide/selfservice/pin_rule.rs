@@ -6,8 +6,6 @@ use tessera_texts::{Label, Text, msg, text};
 
 use crate::context::Context;
 use crate::decide::enrollment::policies::{EnrollmentScope, PinStorage, stored_pin};
-use crate::decide::foreign_pin;
-use crate::decide::pin::store_pin;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::session::Session;
 use crate::decide::stored::tokens::change_token;
@@ -19,7 +17,7 @@ use crate::policy::catalogue::selfservice::{
 use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::value::{OtpPinMode, WordList};
 use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
-use crate::secret::{Purpose, SecretText};
+use crate::secret::SecretText;
 use crate::settings::Settings;
 use crate::user::Serial;
 use crate::user::user_input::to_nfc;
@@ -163,21 +161,4 @@ pub(super) fn set_first_pin(
         return Ok(());
     }
     set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::InvalidPin(text!(error_pin_required)))?)
-}
-
-pub(super) fn inherit_pin(
-    cx: &mut Context<'_>,
-    (from, token): (&Serial, &TokenV1),
-    to: &Serial,
-) -> Result<(), Stop> {
-    let pin = match &token.pin {
-        Pin::Reversible(sealed) => {
-            let plaintext = cx.facts.keyring.open(Purpose::UserPin, from.as_str(), sealed)?;
-            store_pin(cx, to, &String::from_utf8_lossy(&plaintext), true)?
-        }
-        Pin::Unset | Pin::Hashed(_) => token.pin.clone(),
-        Pin::Foreign(foreign) => foreign_pin::copy(cx, foreign, from, to)?,
-    };
-    change_token(cx, to, |token| token.pin = pin);
-    Ok(())
 }

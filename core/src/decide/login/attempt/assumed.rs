@@ -82,10 +82,6 @@ impl TokenChecker<'_> {
         if needs_pin {
             assumption.first_factor = Some(FirstFactor::Pin);
         }
-        Ok(CheckResult::Valid {
-            proof: Proof::NO_COUNTER,
-            pin_and_otp_lengths: None,
-            answered_challenge: None,
-        })
+        Ok(CheckResult::answered(Proof::NO_COUNTER, None))
     }
 }

@@ -33,14 +33,7 @@ impl TokenChecker<'_> {
             let submitted = self.login.submitted.expose();
             match rules.poll_phone(cx.facts.keyring, &found.record, submitted)? {
                 PhoneStatus::Accepted(data) => return Ok(CheckResult::Confirmed(found, data)),
-                PhoneStatus::Code => {
-                    let proof = Proof::NO_COUNTER;
-                    return Ok(CheckResult::Valid {
-                        proof,
-                        pin_and_otp_lengths: None,
-                        answered_challenge: Some(found),
-                    });
-                }
+                PhoneStatus::Code => return Ok(CheckResult::answered(Proof::NO_COUNTER, Some(found))),
                 PhoneStatus::WrongCode => return Ok(CheckResult::WrongAnswer),
                 PhoneStatus::Pending => result = CheckResult::Undecided(Some(found)),
                 PhoneStatus::Refused => {}

@@ -12,14 +12,10 @@ impl TokenChecker<'_> {
         cx: &mut Context<'_>,
         subject: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
-        let result = self.authenticate(cx, subject)?;
-        if let CheckResult::Valid { proof, pin_and_otp_lengths: lengths, .. } = result {
-            let answered = self.open_challenges(cx, subject).into_iter().next();
-            return Ok(CheckResult::Valid {
-                proof,
-                pin_and_otp_lengths: lengths,
-                answered_challenge: answered,
-            });
+        let mut result = self.authenticate(cx, subject)?;
+        if let CheckResult::Valid { answered_challenge, .. } = &mut result {
+            *answered_challenge = self.open_challenges(cx, subject).into_iter().next();
+            return Ok(result);
         }
         if self.login.transaction.is_none() {
             return Ok(result);
@@ -37,9 +33,7 @@ impl TokenChecker<'_> {
         if let Some(challenge) = self.login.stateless_challenge {
             let verified = self.verify(cx, subject, self.login.submitted.expose(), Some(challenge))?;
             return Ok(match verified {
-                Verification::Accepted(proof) => {
-                    CheckResult::Valid { proof, pin_and_otp_lengths: None, answered_challenge: None }
-                }
+                Verification::Accepted(proof) => CheckResult::answered(proof, None),
                 Verification::Refused(_)
                 | Verification::Challenged(_)
                 | Verification::Declined { .. }
@@ -80,13 +74,7 @@ impl TokenChecker<'_> {
             let (data, issued_at) = (&*found.record.data, found.record.created_at);
             let answered = AnsweredChallenge { data, found_by_transaction_id: by_transaction, issued_at };
             match self.verify(cx, subject, otp, Some(answered))? {
-                Verification::Accepted(proof) => {
-                    return Ok(CheckResult::Valid {
-                        proof,
-                        pin_and_otp_lengths: None,
-                        answered_challenge: Some(found.clone()),
-                    });
-                }
+                Verification::Accepted(proof) => return Ok(CheckResult::answered(proof, Some(found))),
                 Verification::Challenged(challenge) => return Ok(CheckResult::Challenged(Some(challenge))),
                 Verification::Declined { reason } => {
                     return Ok(CheckResult::Declined { answered: found.clone(), reason });
@@ -100,7 +88,7 @@ impl TokenChecker<'_> {
             let answered =
                 AnsweredChallenge { data: &data, found_by_transaction_id: false, issued_at: cx.facts.now };
             if let Verification::Accepted(proof) = self.verify(cx, subject, otp, Some(answered))? {
-                return Ok(CheckResult::Valid { proof, pin_and_otp_lengths: None, answered_challenge: None });
+                return Ok(CheckResult::answered(proof, None));
             }
         }
         Ok(CheckResult::WrongAnswer)

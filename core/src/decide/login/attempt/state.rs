@@ -38,6 +38,13 @@ pub(super) enum CheckResult {
     Invalid,
 }
 
+impl CheckResult {
+    /// A correct answer to a challenge, which has no PIN whose length could be reported.
+    pub(super) const fn answered(proof: Proof, answered_challenge: Option<StoredChallenge>) -> Self {
+        Self::Valid { proof, pin_and_otp_lengths: None, answered_challenge }
+    }
+}
+
 pub(super) struct CheckedToken {
     pub(super) serial: Serial,
     pub(super) token: Arc<TokenV1>,
