@@ -12,7 +12,7 @@ use std::time::Duration;
 use tessera_core::audit::event::Event;
 use tessera_core::audit::event::destination::Destination;
 use tessera_core::audit::event::webhook::signing_key;
-use tessera_core::record::{SinkFraming, SinkSecret, SinkV1};
+use tessera_core::record::{SinkSecret, SinkV1};
 use tessera_core::secret::{Keyring, Purpose, SecretText};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::SinkName;
@@ -78,7 +78,7 @@ enum Transport {
 #[derive(derive_more::Debug)]
 #[debug("SinkClient(confirmed up to {confirmed})")]
 pub struct SinkClient {
-    sink: SinkV1,
+    batch_size: usize,
     transport: Transport,
     confirmed: u64,
 }
@@ -98,6 +98,8 @@ impl SinkClient {
         let identity = open(SinkSecret::ClientCertificate)?;
         let tls = client_config_with_identity(trust, identity.as_ref().map(SecretText::expose))
             .map_err(|error| SinkError::settings(&error))?;
+        let is_batched = destination.is_webhook && sink.batch_size > 0;
+        let batch_size = if is_batched { sink.batch_size as usize } else { 250 };
         let transport = if destination.is_webhook {
             let key = open(SinkSecret::Signing)?.and_then(|secret| signing_key(secret.expose()));
             let route =
@@ -107,15 +109,7 @@ impl SinkClient {
         } else {
             Transport::Syslog(Syslog::new(sink, destination, tls))
         };
-        Ok(Self { sink: sink.clone(), transport, confirmed: 0 })
-    }
-
-    /// Continues with the framing that an earlier client has detected.
-    pub const fn resume_with_framing(&mut self, framing: SinkFraming) {
-        if let Transport::Syslog(syslog) = &mut self.transport {
-            syslog.set_framing(framing);
-            self.sink.syslog.framing = framing;
-        }
+        Ok(Self { batch_size, transport, confirmed: 0 })
     }
 
     /// Adapts to the error that ended the previous client.
@@ -130,10 +124,7 @@ impl SinkClient {
     /// Returns the most events that one call to [`Self::send`] should get.
     #[must_use]
     pub const fn batch_size(&self) -> usize {
-        match self.transport {
-            Transport::Webhook(_) if self.sink.batch_size > 0 => self.sink.batch_size as usize,
-            Transport::Syslog(_) | Transport::Webhook(_) => 250,
-        }
+        self.batch_size
     }
 
     pub async fn send(&mut self, events: &[Event<'_>], now: UnixMillis) -> Result<(), SinkError> {
@@ -141,15 +132,6 @@ impl SinkClient {
             Transport::Syslog(syslog) => syslog.send(events).await,
             Transport::Webhook(webhook) => webhook.send(events, now, &mut self.confirmed).await,
         }
-    }
-
-    /// Sends one event and closes. A test has little time and settles no framing, so it does not wait for a stalled server.
-    pub async fn send_test(mut self, event: Event<'_>, now: UnixMillis) -> Result<(), SinkError> {
-        match &mut self.transport {
-            Transport::Syslog(syslog) => syslog.send_at_once(&[event]).await?,
-            Transport::Webhook(_) => self.send(&[event], now).await?,
-        }
-        self.close().await
     }
 
     /// Takes the next step towards confirming what was sent, if one is due. Call it several times per second.
@@ -166,15 +148,6 @@ impl SinkClient {
     #[must_use]
     pub const fn confirmed(&self) -> u64 {
         self.confirmed
-    }
-
-    /// Returns the framing that this client has chosen for `auto`, once a delivery has confirmed the choice.
-    #[must_use]
-    pub const fn detected_framing(&self) -> Option<SinkFraming> {
-        match (&self.transport, self.sink.syslog.framing) {
-            (Transport::Syslog(syslog), SinkFraming::Auto) if self.confirmed > 0 => syslog.proven_framing(),
-            _ => None,
-        }
     }
 
     /// Returns true if everything that was sent is confirmed.

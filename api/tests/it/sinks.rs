@@ -195,14 +195,10 @@ async fn server_that_closes_late_gets_one_copy_by_default() {
         let admin = server.admin().await;
         let receiver = Receiver::add(&admin, "tcp", &format!("types=config.sink&framing={framing}")).await;
         let start = status(&admin).await["position"].clone();
-        if framing == "auto" {
-            assert_eq!(receiver.read_and_close_late().await, "");
-        }
         assert_eq!(receiver.read_and_close_late().await.matches("system/setSink").count(), 1, "{framing}");
         assert_eq!(receiver.read_connection().await, "", "{framing}");
         wait_until(async || status(&admin).await["position"] != start, "not confirmed").await;
-        // A load balancer without a server behaves the same, so `auto` must stay open.
-        assert_eq!(status(&admin).await["framing_in_use"], framing);
+        assert_eq!(status(&admin).await["framing_in_use"], framing.replace("auto", "newline"));
     };
     tokio::join!(Box::pin(check("auto")), Box::pin(check("bsd")), Box::pin(check("octet-counting")));
 }
@@ -231,50 +227,21 @@ async fn syslog_is_shown_as_unconfirmed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn backlog_gets_a_new_connection_after_the_framing_is_detected() {
-    let server = Server::start().await;
-    let admin = server.admin().await;
-    let receiver = Receiver::add(&admin, "tcp", "enabled=false").await;
-    admin.post("/system/setSink", "name=siem&enabled=true").await.value();
-    for expected in [0, 1, 1] {
-        assert_eq!(receiver.read_connection().await.matches(" config.sink - {").count(), expected);
-    }
-    let is_settled = async || {
-        let framing = status(&admin).await["framing_in_use"].clone();
-        // The request above is itself an event, so another connection follows.
-        receiver.read_connection().await;
-        framing == "newline"
-    };
-    wait_until(is_settled, "not detected").await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn outage_neither_decides_nor_changes_the_framing() {
+async fn server_that_rejects_lines_gets_the_events_once_octets_are_counted() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
-    let receiver = Receiver::add(&admin, "tcp", "types=login.*&strict_confirmation=true").await;
+    let receiver = Receiver::add(&admin, "tcp", "types=login.*").await;
     server.post("/validate/check", "user=first&pass=1").await;
-    // A relay without a server disconnects upon any data. The outage ends just after it has done so upon a line.
-    while !receiver.read_start().await.0.starts_with('<') {}
-    assert_eq!(status(&admin).await["framing_in_use"], "auto");
-    let mut text = String::new();
-    while !text.starts_with('<') {
-        text = receiver.read_connection().await;
+    let line = receiver.read_start().await.0;
+    assert!(line.starts_with('<') && line.contains("first"), "{line}");
+    let is_reported = async || status(&admin).await["error"].to_string().contains("another framing");
+    wait_until(is_reported, "no error").await;
+    admin.post("/system/setSink", "name=siem&framing=octet-counting").await.value();
+    let mut text = line.clone();
+    while text.is_empty() || text == line {
+        text = receiver.read_start().await.0;
     }
-    let serve = async { while receiver.read_connection().await.lines().all(|line| line.starts_with('<')) {} };
-    tokio::select! {
-        () = serve => panic!("a message was counted"),
-        () = wait_until(async || status(&admin).await["framing_in_use"] == "newline", "not detected") => {}
-    }
-
-    let server = server.restart(|_| {}).await;
-    server.post("/validate/check", "user=second&pass=1").await;
-    for _ in 0..3 {
-        let text = receiver.read_start().await.0;
-        assert!(text.starts_with('<'), "{text}");
-    }
-    let sink = status(&server.admin().await).await;
-    assert_eq!([&sink["framing"], &sink["framing_in_use"]], ["auto", "newline"]);
+    assert_eq!(text, format!("{} {}", line.len() - 1, line.trim_end()));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -53,10 +53,8 @@ pub struct SetSink {
     pub format: Option<SinkFormat>,
     /// How syslog messages are delimited; `auto` by default.
     ///
-    /// Over tcp, `auto` sends one message per line, unless the server disconnects upon lines and accepts counted
-    /// messages. The first confirmed delivery fixes the choice until you change the URL or framing; `sink list` shows it.
-    /// While the server is slow to close connections, as a load balancer is during an outage, the choice stays open.
-    /// Over tls, the default is octet counting.
+    /// `auto` sends one message per line over tcp, and counts octets over tls. A receiver that disconnects upon lines needs
+    /// `octet-counting`. `sink list` shows the framing in use.
     ///
     /// `bsd` sends lines that start with `<PRIORITY>TIME HOST tessera:`, for servers that do not parse RFC 5424. The
     /// time is in RFC 3339 format.
@@ -160,7 +158,7 @@ pub struct Sink {
     pub format: String,
     /// `auto`, `octet-counting`, `newline` or `bsd`.
     pub framing: String,
-    /// Like `framing`, but the detected framing replaces `auto` once it is certain. Syslog only.
+    /// Like `framing`, but with what `auto` stands for. Syslog only.
     pub framing_in_use: Option<String>,
     /// Whether syslog events are repeated if their connection ends early or closes late.
     pub strict_confirmation: bool,

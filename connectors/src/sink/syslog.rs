@@ -42,8 +42,6 @@ const CONNECTION_LIFETIME: Duration = Duration::from_secs(2);
 /// none falls within the [`CLOSE_DELAY_MAX`] that follows.
 const STRICT_LIFETIME: Duration = Duration::from_millis(4200);
 const CLOSE_DELAY_MAX: Duration = Duration::from_millis(500);
-/// How long a server that counts octets may take to disconnect upon a line.
-const REJECTION_TIMEOUT: Duration = Duration::from_secs(2);
 /// Long enough for a slow server to empty the socket buffers, which can hold thousands of events.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -51,12 +49,7 @@ pub(super) struct Syslog {
     destination: Destination,
     tls: TlsConnector,
     format: SinkFormat,
-    /// The first event replaces `Auto` with the framing that the server accepts.
     framing: SinkFraming,
-    /// The number of consecutive connections that the server has closed as soon as we did.
-    prompt_closes: u8,
-    /// False while the lines may have gone to a load balancer without a server, which accepts any framing.
-    has_server_accepted_lines: bool,
     is_strict: bool,
     /// Replaces [`STRICT_LIFETIME`] for as long as the server closes late.
     extended_lifetime: Option<Duration>,
@@ -67,17 +60,10 @@ pub(super) struct Syslog {
 struct Connection {
     stream: Box<dyn Stream>,
     opened_at: Instant,
-    /// Whether this connection has waited for the rejection of a line.
-    is_probe: bool,
     /// The last event written to this connection.
     written: Option<u64>,
     /// The last event of the previous connection, until it is confirmed.
     settling: Option<u64>,
-}
-
-enum LineOutcome {
-    Accepted(Connection),
-    DisconnectedAfter(Duration),
 }
 
 impl Syslog {
@@ -89,8 +75,6 @@ impl Syslog {
             tls: Arc::new(tls).into(),
             format: sink.format,
             framing: sink.syslog.framing,
-            prompt_closes: 0,
-            has_server_accepted_lines: false,
             is_strict: sink.syslog.is_strict,
             extended_lifetime: None,
             connection: None,
@@ -101,56 +85,12 @@ impl Syslog {
         self.extended_lifetime = Some(connection_age.saturating_mul(2));
     }
 
-    pub(super) const fn set_framing(&mut self, framing: SinkFraming) {
-        self.framing = framing;
-    }
-
-    /// Returns the framing, if a confirmed delivery proves it right.
-    pub(super) const fn proven_framing(&self) -> Option<SinkFraming> {
-        let is_proven =
-            !matches!(self.framing, SinkFraming::Newline) || self.is_strict || self.has_server_accepted_lines;
-        if is_proven { Some(self.framing) } else { None }
-    }
-
     pub(super) const fn is_idle(&self) -> bool {
         self.connection.is_none()
     }
 
     pub(super) async fn send(&mut self, events: &[Event<'_>]) -> Result<(), SinkError> {
-        if self.framing == SinkFraming::Auto {
-            // Wait until the server is reading, or a stalled one would seem to accept a line.
-            let connection = self.connect().await?;
-            self.measure_close(connection).await?;
-        }
-        self.send_at_once(events).await
-    }
-
-    pub(super) async fn send_at_once(&mut self, mut events: &[Event<'_>]) -> Result<(), SinkError> {
         let Some(last) = events.last() else { return Ok(()) };
-        if self.framing == SinkFraming::Auto
-            && let Some((first, rest)) = events.split_at_checked(1)
-        {
-            let line = frames(first, self.format, SinkFraming::Newline);
-            match self.offer_line(&line).await? {
-                LineOutcome::Accepted(connection) => {
-                    (self.framing, self.connection, events) = (SinkFraming::Newline, Some(connection), rest);
-                }
-                LineOutcome::DisconnectedAfter(delay) => {
-                    let counted = frames(first, self.format, SinkFraming::OctetCounting);
-                    self.require_octet_counting(&counted, &line, delay).await?;
-                    self.framing = SinkFraming::OctetCounting;
-                }
-            }
-        }
-        // A server that limits the age of connections would leave too little time for a backlog. Strict confirmation
-        // has yet to check the probe, so it keeps the connection.
-        if !self.is_strict
-            && !events.is_empty()
-            && let Some(mut probe) = self.connection.take_if(|connection| connection.is_probe)
-        {
-            probe.check_open()?;
-            self.measure_close(probe).await?;
-        }
         let mut connection = match self.connection.take() {
             Some(connection) => connection,
             None => self.connect().await?,
@@ -158,35 +98,6 @@ impl Syslog {
         connection.write(&frames(events, self.format, self.framing)).await?;
         self.connection = Some(Connection { written: Some(last.sequence), ..connection });
         Ok(())
-    }
-
-    /// Lines come first, because only this mistake can be noticed: a server that expects lines reads counted messages
-    /// without complaint, and garbles them.
-    async fn offer_line(&self, line: &[u8]) -> Result<LineOutcome, SinkError> {
-        let mut connection = Connection { is_probe: true, ..self.connect().await? };
-        connection.write(line).await?;
-        Ok(match connection.expect_to_stay_open(REJECTION_TIMEOUT).await {
-            Ok(()) => LineOutcome::Accepted(connection),
-            Err(_) => LineOutcome::DisconnectedAfter(connection.opened_at.elapsed()),
-        })
-    }
-
-    /// An outage also disconnects upon a line. So one and the same connection must survive a counted message for well
-    /// over the `delay` of that disconnect, and then end upon a line.
-    async fn require_octet_counting(
-        &self,
-        counted: &[u8],
-        line: &[u8],
-        delay: Duration,
-    ) -> Result<(), SinkError> {
-        let mut connection = self.connect().await?;
-        connection.write(counted).await?;
-        connection.expect_to_stay_open(SETTLE_TIME + delay * 2).await?;
-        connection.write(line).await?;
-        match connection.expect_to_stay_open(CLOSE_DELAY_MAX + delay).await {
-            Ok(()) => Err(SinkError::Closed),
-            Err(_) => Ok(()),
-        }
     }
 
     /// Returns the sequence number up to which delivery has just been confirmed.
@@ -203,7 +114,9 @@ impl Syslog {
         match (confirmed.or(connection.settling), connection.written) {
             (None, None) => connection.close().await?,
             (None, settling @ Some(_)) if age >= lifetime => {
-                let delay = self.measure_close(connection).await?;
+                let started = Instant::now();
+                connection.close().await?;
+                let delay = started.elapsed();
                 if delay <= CLOSE_DELAY_MAX {
                     self.extended_lifetime = None;
                 } else if self.is_strict && self.extended_lifetime.is_none() {
@@ -214,17 +127,6 @@ impl Syslog {
             _ => self.connection = Some(connection),
         }
         Ok(confirmed)
-    }
-
-    /// Closes a connection and returns how long the server took to follow.
-    async fn measure_close(&mut self, connection: Connection) -> Result<Duration, SinkError> {
-        let started = Instant::now();
-        connection.close().await?;
-        let delay = started.elapsed();
-        self.prompt_closes = if delay <= CLOSE_DELAY_MAX { self.prompt_closes.saturating_add(1) } else { 0 };
-        // The first prompt close can be a rejection by a server that has just come up.
-        self.has_server_accepted_lines |= self.prompt_closes >= 2;
-        Ok(delay)
     }
 
     pub(super) async fn close(self) -> Result<(), SinkError> {
@@ -238,7 +140,7 @@ impl Syslog {
     async fn connect(&self) -> Result<Connection, SinkError> {
         let stream = timeout(CONNECT_TIMEOUT, self.open_stream()).await;
         let stream = stream.map_err(|_| SinkError::Timeout("connecting"))?.map_err(SinkError::Connect)?;
-        Ok(Connection { stream, opened_at: Instant::now(), is_probe: false, written: None, settling: None })
+        Ok(Connection { stream, opened_at: Instant::now(), written: None, settling: None })
     }
 
     async fn open_stream(&self) -> io::Result<Box<dyn Stream>> {

@@ -235,7 +235,7 @@ keys! {
     AdminRecovery(login: AdminLogin): AdminRecovery(UnixMillis) => Drop, "Owners without a token";
     AuditGaps: AuditGaps(Arc<Vec<AuditGapV1>>) => Renew, "audit log gaps";
     Application(name: ApplicationName) => Keep, "applications";
-    /// The detected framing of a sink that is set to `auto`.
+    /// What `auto` means for a sink, until its URL or framing changes. Only 0.4.0 wrote it, after probing the server.
     SinkFraming(name: SinkName): SinkFraming(super::SinkFraming) => Keep, "event sink framings";
     /// Keyed by a resolver, or by its namespace in base64url followed by a user ID.
     OidcSubject(owner: Arc<str>): OidcSubject(Arc<OidcSubjectV1>) => Keep, "OpenID Connect subjects";

@@ -6,7 +6,7 @@ use tessera_core::audit::event::{Event, EventRow, syslog};
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
 use tessera_core::decide::system::sinks::{RemoveSink, SetSink};
-use tessera_core::record::{Key, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret};
+use tessera_core::record::{Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret};
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
 
@@ -190,7 +190,7 @@ fn invalid_changes_name_their_parameter() {
 }
 
 #[test]
-fn only_new_tcp_sinks_detect_their_framing() {
+fn only_new_tcp_sinks_store_auto() {
     for (steps, expected) in [
         (&["tcp://a"][..], SinkFraming::Auto),
         (&["tls://a"], SinkFraming::OctetCounting),
@@ -211,23 +211,21 @@ fn only_new_tcp_sinks_detect_their_framing() {
 }
 
 #[test]
-fn detected_framing_is_kept_until_the_url_or_framing_changes() {
+fn framing_detected_by_0_4_is_kept_until_the_url_or_framing_changes() {
     for (change, is_kept) in [
         (SetSink { format: Some(SinkFormat::Cef), ..set("tcp://a", &[]) }, true),
         (SetSink { framing: Some(SinkFraming::OctetCounting), ..set("tcp://a", &[]) }, false),
+        (SetSink { framing: Some(SinkFraming::Auto), ..set("tcp://a", &[]) }, true),
         (set("tcp://b", &[]), false),
     ] {
         let mut state = TestState::with_users();
         state.run(&set("tcp://a", &[])).unwrap();
         let configuration = Configuration::load(&state);
         let (name, sink) = configuration.sinks.first_key_value().unwrap();
-        for detected_framing in [Some(SinkFraming::Newline), Some(SinkFraming::OctetCounting), None] {
-            let (name, sink) = (name.clone(), sink.clone());
-            state.run(&AdvanceCursor { name, sink, position: 9, problem: None, detected_framing }).unwrap();
-        }
-        assert_eq!(Configuration::load(&state).revision, configuration.revision);
+        assert_eq!(cursor::framing(&state, name, sink), SinkFraming::Newline);
+        state.put(Key::SinkFraming(name.clone()), Record::SinkFraming(SinkFraming::OctetCounting));
         state.run(&change).unwrap();
-        let expected = if is_kept { SinkFraming::Newline } else { SinkFraming::Auto };
+        let expected = if is_kept { SinkFraming::OctetCounting } else { SinkFraming::Newline };
         assert_eq!(cursor::framing(&state, name, sink), expected);
         state.run(&RemoveSink { name: name.to_string() }).unwrap();
         assert_eq!(state.record(&Key::SinkFraming(name.clone())), None);
@@ -268,13 +266,8 @@ fn cursor_only_advances_and_is_removed_with_its_sink() {
     let mut state = state_with_webhook();
     let (configuration, rows) = (Configuration::load(&state), state.audit.len());
     let (name, sink) = configuration.sinks.first_key_value().unwrap();
-    let advance = |position| AdvanceCursor {
-        name: name.clone(),
-        sink: sink.clone(),
-        position,
-        problem: None,
-        detected_framing: None,
-    };
+    let advance =
+        |position| AdvanceCursor { name: name.clone(), sink: sink.clone(), position, problem: None };
     state.run(&advance(9)).unwrap();
     state.run(&advance(5)).unwrap();
     assert_eq!(cursor::read(&state, name).position, 9);

@@ -52,20 +52,20 @@ impl LeaderJob for SinkTasks {
 
 async fn open_client(node: &Node, name: SinkName, sink: Arc<SinkV1>) -> Result<SinkClient, SinkError> {
     let keyring = node.keyring();
-    let framing = cursor::framing(&*node.store().view(), &name, &sink);
-    let mut client = spawn_blocking(move || SinkClient::new(&name, &sink, &keyring))
+    let mut sink = Arc::unwrap_or_clone(sink);
+    sink.syslog.framing = cursor::framing(&*node.store().view(), &name, &sink);
+    spawn_blocking(move || SinkClient::new(&name, &sink, &keyring))
         .await
-        .map_err(|error| SinkError::Settings(error.to_string()))??;
-    client.resume_with_framing(framing);
-    Ok(client)
+        .map_err(|error| SinkError::Settings(error.to_string()))?
 }
 
 impl Node {
     /// Sends a test event from this node. The caller must have been authorized.
     pub async fn send_test_event(&self, name: SinkName, sink: Arc<SinkV1>) -> Result<(), SinkError> {
         let send = async {
-            let (client, now) = (open_client(self, name, sink).await?, self.store().now());
-            client.send_test(Event::test(&self.config().cluster.id, self.name(), now), now).await
+            let (mut client, now) = (open_client(self, name, sink).await?, self.store().now());
+            client.send(&[Event::test(&self.config().cluster.id, self.name(), now)], now).await?;
+            client.close().await
         };
         timeout(TEST_TIMEOUT, send).await.map_err(|_| SinkError::Timeout("waiting for the server"))?
     }

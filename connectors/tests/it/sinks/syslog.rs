@@ -70,9 +70,7 @@ impl Receiver {
         let started = Instant::now();
         loop {
             let text = fs::read_to_string(self.directory.path().join("records")).unwrap_or_default();
-            let mut records: Vec<_> = text.lines().map(str::to_owned).collect();
-            // Detecting octet counting repeats the first event.
-            records.dedup();
+            let records: Vec<_> = text.lines().map(str::to_owned).collect();
             if text.ends_with('\n') && records.len() >= count {
                 assert_eq!(records.len(), count);
                 return records;
@@ -117,12 +115,12 @@ async fn every_event_type_is_parsed() {
     let without_id = |_: &str| "tessera||".to_owned();
     let checks = FORMATS.map(|format| {
         [
-            Receiver::rsyslog("imtcp").check_every_type(format, SinkFraming::Auto, parsed),
-            Receiver::rsyslog("imptcp").check_every_type(format, SinkFraming::Auto, parsed),
-            Receiver::syslog_ng("syslog", "").check_every_type(format, SinkFraming::Auto, parsed),
+            Receiver::rsyslog("imtcp").check_every_type(format, SinkFraming::Newline, parsed),
+            Receiver::rsyslog("imptcp").check_every_type(format, SinkFraming::Newline, parsed),
+            Receiver::syslog_ng("syslog", "").check_every_type(format, SinkFraming::OctetCounting, parsed),
             Receiver::syslog_ng("network", "flags(syslog-protocol)").check_every_type(
                 format,
-                SinkFraming::Auto,
+                SinkFraming::Newline,
                 parsed,
             ),
             Receiver::syslog_ng("network", "").check_every_type(format, SinkFraming::Bsd, without_id),
@@ -133,7 +131,7 @@ async fn every_event_type_is_parsed() {
 
 #[tokio::test]
 #[ignore = "servers: needs syslog-ng"]
-async fn explicit_newlines_fail_at_a_server_that_counts_octets() {
+async fn newlines_fail_at_a_server_that_counts_octets() {
     let receiver = Receiver::syslog_ng("syslog", "");
     let mut client =
         client(&SinkV1 { syslog: SinkFraming::Newline.into(), ..sink(&receiver.url, SinkFormat::Json) });

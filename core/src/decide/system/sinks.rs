@@ -26,7 +26,7 @@ pub struct SinkStatus {
     pub cursor: Arc<SinkCursorV1>,
     /// The number of audit rows after the cursor.
     pub lag: u64,
-    /// `None` for a webhook, and `Auto` until a delivery has settled it.
+    /// `None` for a webhook, and never `Auto`.
     pub framing_in_use: Option<SinkFraming>,
 }
 

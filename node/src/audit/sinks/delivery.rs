@@ -11,7 +11,7 @@ use tessera_connectors::sink::SinkError;
 use tessera_core::audit::GenericAuditLogRow;
 use tessera_core::audit::event::Event;
 use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
-use tessera_core::record::{SinkFraming, SinkV1};
+use tessera_core::record::SinkV1;
 use tessera_core::user::SinkName;
 use tessera_raft::audit_log::{AuditLogError, ChainedRow, consecutive};
 use tokio::task::{spawn_blocking, yield_now};
@@ -49,7 +49,6 @@ pub(super) struct Delivery {
     confirmed: u64,
     /// The last row to send, once the sink's definition has changed.
     end: Option<u64>,
-    detected_framing: Option<SinkFraming>,
     committed_at: Instant,
     problem: Option<String>,
     retry_delay: Duration,
@@ -64,7 +63,6 @@ impl Delivery {
             sink,
             confirmed: cursor.position,
             end: None,
-            detected_framing: None,
             committed_at: Instant::now(),
             problem: cursor.failure.as_ref().map(|failure| failure.message.to_string()),
             retry_delay: RETRY_DELAY_MIN,
@@ -138,10 +136,6 @@ impl Delivery {
             }
             sent = rows.last().map_or(sent, |row| row.number);
             client.poll().await?;
-            if let (None, Some(framing)) = (self.detected_framing, client.detected_framing()) {
-                tracing::info!(sink = %self.name, framing = framing.name(), "detected the syslog framing");
-                self.detected_framing = Some(framing);
-            }
             // With nothing in flight, the cursor also passes the rows that the filter has dropped.
             self.confirm(if client.is_idle() { sent } else { client.confirmed() }).await;
             if rows.is_empty() && client.is_idle() && sent < node.store().view().audit_head().number {
@@ -219,13 +213,7 @@ impl Delivery {
 
     async fn commit(&mut self) {
         let (name, sink) = (self.name.clone(), self.sink.clone());
-        let request = AdvanceCursor {
-            name,
-            sink,
-            position: self.confirmed,
-            problem: self.problem.clone(),
-            detected_framing: self.detected_framing,
-        };
+        let request = AdvanceCursor { name, sink, position: self.confirmed, problem: self.problem.clone() };
         if let Err(error) = self.node.run_internal("sinks", request).await {
             tracing::debug!(sink = %self.name, %error, "failed to store the cursor, will retry");
         }

@@ -1,4 +1,4 @@
-//! The replicated cursors of event sinks, and the framing that their delivery has detected.
+//! The replicated cursors of event sinks, and the framing that `auto` stands for.
 
 use std::sync::Arc;
 
@@ -16,11 +16,16 @@ pub fn read(state: &dyn StateRead, name: &SinkName) -> Arc<SinkCursorV1> {
     state.stored(&key::SinkCursor(name.clone())).unwrap_or_default()
 }
 
-/// Returns the framing to use, which is `Auto` only until a delivery has settled it.
+/// Returns the framing to use, which is never `Auto`. That means lines, unless the sink has a stored framing.
+///
+/// Lines are the default because only this mistake can be noticed: a server that counts octets disconnects upon a line,
+/// whereas one that expects lines reads counted messages without complaint, and garbles them.
 #[must_use]
 pub fn framing(state: &dyn StateRead, name: &SinkName, sink: &SinkV1) -> SinkFraming {
-    let detected = state.stored(&key::SinkFraming(name.clone()));
-    detected.filter(|_| sink.syslog.framing == SinkFraming::Auto).unwrap_or(sink.syslog.framing)
+    match sink.syslog.framing {
+        SinkFraming::Auto => state.stored(&key::SinkFraming(name.clone())).unwrap_or(SinkFraming::Newline),
+        fixed @ (SinkFraming::OctetCounting | SinkFraming::Newline | SinkFraming::Bsd) => fixed,
+    }
 }
 
 /// Creates and deletes cursors along with their sinks, whichever request wrote the sinks.
@@ -38,12 +43,12 @@ pub(crate) fn follow_sink_writes(cx: &mut Context<'_>) {
 }
 
 fn forget_outdated_framing(cx: &mut Context<'_>, name: &SinkName) {
-    let detecting_url = |sink: Option<Arc<SinkV1>>| {
+    let auto_url = |sink: Option<Arc<SinkV1>>| {
         sink.filter(|sink| sink.syslog.framing == SinkFraming::Auto).map(|sink| sink.url.clone())
     };
     let key = key::Sink(name.clone());
-    let before = detecting_url(cx.view.committed(&key));
-    if before.is_some() && before != detecting_url(cx.view.get(&key)) {
+    let before = auto_url(cx.view.committed(&key));
+    if before.is_some() && before != auto_url(cx.view.get(&key)) {
         cx.view.delete(Key::SinkFraming(name.clone()));
     }
 }
@@ -57,8 +62,6 @@ pub struct AdvanceCursor {
     pub position: u64,
     /// Why the last delivery failed.
     pub problem: Option<String>,
-    /// What `auto` has resolved to. The first result is kept.
-    pub detected_framing: Option<SinkFraming>,
 }
 
 impl Request for AdvanceCursor {
@@ -69,12 +72,6 @@ impl Request for AdvanceCursor {
         cx.skip_commit();
         if cx.view.configuration().sinks.get(&self.name) != Some(&self.sink) {
             return Ok(());
-        }
-        if let (SinkFraming::Auto, Some(framing)) = (self.sink.syslog.framing, self.detected_framing) {
-            let key = key::SinkFraming(self.name.clone());
-            if cx.view.get(&key).is_none() {
-                cx.view.put(key, framing);
-            }
         }
         let key = key::SinkCursor(self.name.clone());
         let stored = cx.view.get(&key).unwrap_or_default();

@@ -57,8 +57,7 @@ fn save(change: &SetSink, cx: &mut Context<'_>) -> Result<(Destination, Option<S
     change_filter(change, cx, &mut sink.filter)?;
     let destination = Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", &error))?;
     // RFC 5425 prescribes octet counting for TLS.
-    let can_detect = !destination.is_webhook && !destination.uses_tls;
-    if sink.syslog.framing == SinkFraming::Auto && !can_detect {
+    if sink.syslog.framing == SinkFraming::Auto && (destination.is_webhook || destination.uses_tls) {
         sink.syslog.framing = SinkFraming::OctetCounting;
     }
     if stored.as_ref().is_some_and(|stored| stored.url != sink.url || is_rerouted) {
