@@ -3,7 +3,7 @@
 pub mod ascii_json;
 pub mod base64url;
 pub mod charset;
-pub mod csv_injection;
+pub mod csv;
 pub mod deserializers;
 pub mod localized;
 pub mod percent;

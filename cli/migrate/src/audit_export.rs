@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
+use tessera_core::text::csv;
 
-use crate::csv;
 use crate::database::Database;
 use crate::error::MigrationError;
 use crate::location::{Address, Location};

@@ -9,7 +9,6 @@
 
 mod audit_export;
 mod clients;
-mod csv;
 mod database;
 mod error;
 mod forward_tokens;

@@ -6,11 +6,10 @@ use std::collections::BTreeMap;
 use std::io;
 use std::str::FromStr;
 
-pub use effect::{Direction, Effect, Logins};
-
-use crate::csv;
-
 use tessera_core::named_enum;
+use tessera_core::text::csv;
+
+pub use effect::{Direction, Effect, Logins};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {

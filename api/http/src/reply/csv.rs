@@ -1,9 +1,9 @@
-//! CSV dialects and protection against spreadsheet formula injection.
+//! CSV replies. LinOTP's two dialects have JSON escapes and a separator of two characters, which the `csv` crate cannot write.
 
 use std::io;
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
-use tessera_core::text::csv_injection::{escape_formulas, escape_formulas_unquoted};
+use tessera_core::text::csv::{escape_formulas, escape_formulas_unquoted, spreadsheet_line};
 
 use super::{Reply, to_single_line_json};
 
@@ -55,8 +55,7 @@ pub fn spreadsheet<const N: usize>(
     let write = move |out: &mut dyn io::Write| {
         out.write_all("\u{feff}".as_bytes())?;
         for row in rows {
-            let cells = row?.map(|text| format!("\"{}\"", escape_formulas(&text).replace('"', "\"\"")));
-            write!(out, "{}\r\n", cells.join(","))?;
+            out.write_all(spreadsheet_line(row?).as_bytes())?;
         }
         Ok(())
     };

@@ -6,10 +6,10 @@ use tessera_client::Secret;
 use tessera_client::migration::ListedUser;
 use tessera_core::record::{Channel, ResolverKind};
 use tessera_core::resolver::resolver_name::type_name;
+use tessera_core::text::csv;
 use zeroize::Zeroizing;
 
 use super::admin_names::AdminNames;
-use crate::csv;
 use crate::database::Row;
 use crate::installation::Installation;
 use crate::names::{resolver_name, split_list};

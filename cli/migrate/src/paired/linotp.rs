@@ -58,7 +58,6 @@ fn phone(source: &SourceToken, config: &Config, token: &mut MigratedToken) -> Re
         token.info.insert("state".into(), state.into());
         // LinOTP's pairing URLs have no secret and never expire, so anyone who knows the serial could pair a phone.
         // Mark the pairing as expired.
-        // Mark the pairing as expired.
         token.info.insert("pairing_until".into(), 0.into());
         // LinOTP leaves a token enabled when it is unpaired. Disable it, but mark it as previously paired, so that its
         // owner does not count as a user without a token.

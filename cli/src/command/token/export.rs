@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::Args;
 use tessera_client::{Client, ShowRequest, TokenRow};
-use tessera_core::text::csv_injection::escape_formulas;
+use tessera_core::text::csv::escape_formulas;
 
 use crate::command::realm;
 use crate::output::{self, Format};

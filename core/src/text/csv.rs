@@ -1,5 +1,7 @@
-//! Protection against CSV formula injection. Exports contain untrusted strings, such as unknown logins in the audit
-//! log, which a spreadsheet could evaluate as formulas.
+//! Writes CSV lines, and protects against formula injection. Exports contain untrusted strings, such as unknown logins
+//! in the audit log, which a spreadsheet could evaluate as formulas.
+//!
+//! The `csv` crate only reads files (`import/table`). Its writer would replace two lines here, and add a buffer and errors.
 
 /// Characters that start a formula. East Asian spreadsheet versions also accept the full-width forms.
 const FORMULA_PREFIXES: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
@@ -8,6 +10,17 @@ const FORMULA_PREFIXES: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '�
 const CELL_SEPARATORS: &[char] = &[';', '\t', '\n', '\r'];
 /// Characters that may start a new cell in an unquoted value.
 const CELL_SEPARATORS_UNQUOTED: &[char] = &[',', ';', '\t', '\n', '\r'];
+
+/// Formats an RFC 4180 line with every cell quoted.
+pub fn line(cells: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let quoted = cells.into_iter().map(|cell| format!("\"{}\"", cell.as_ref().replace('"', "\"\"")));
+    quoted.collect::<Vec<_>>().join(",") + "\r\n"
+}
+
+/// Like [`line()`], for a file that is meant to be opened in a spreadsheet.
+pub fn spreadsheet_line(cells: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    line(cells.into_iter().map(|cell| escape_formulas(cell.as_ref())))
+}
 
 /// Prefixes each potential formula with an apostrophe, so that spreadsheets treat it as text.
 ///
