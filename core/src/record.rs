@@ -17,6 +17,9 @@
 //! 6. Add it to the next release's data set; see `make.py` in the tests of released data.
 //!
 //! Token lists read `record/token_view.rs`, so a field that they show must also be added there.
+//!
+//! [`Record`] and [`Key`] cannot share one table, because their stored orders differ and some keys hold several forms. The
+//! size limits and encrypted fields are in `decide`, because they depend on token types and policies.
 
 mod admin_grants;
 mod api_key;

@@ -1,4 +1,6 @@
 //! Parsing and formatting of timestamps, all in UTC.
+//!
+//! `jiff` parses each pattern. This module adds the precision, and the patterns of LinOTP's replies, which tables reformat.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -1,4 +1,6 @@
 //! Wildcard patterns for searching audit log and report columns.
+//!
+//! `wildmatch` would replace only the backtracking. A search also needs a pattern's literal parts, to skip rows quickly.
 
 use memchr::memmem::Finder;
 
