@@ -10,13 +10,14 @@
 use std::ops::RangeInclusive;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, TrySendError, sync_channel};
-use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
 use std::{fmt, io};
 
+use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use tessera_core::audit::{AuditLogRow, AuditProblem, GenericAuditLogRow};
 use thiserror::Error;
@@ -28,7 +29,6 @@ use self::row_store::RowStore;
 use self::search_index::Index;
 use self::writer::Writer;
 use crate::concurrency::blocking::{lower_priority, run_blocking};
-use crate::concurrency::mutex::locked;
 use crate::format::codec;
 use crate::format::codec::zero_copy::Reader;
 use crate::storage::disk::{FileError, io_error};
@@ -379,13 +379,13 @@ fn spawn_indexer(reader: RowReader, dir: &Path) -> Result<(SyncSender<()>, JoinH
 
 impl RowReader {
     fn database(&self) -> Result<Arc<Database>, AuditLogError> {
-        let database = locked(&self.database).clone();
+        let database = self.database.lock().clone();
         database.ok_or_else(|| self.check_writable().err().unwrap_or(AuditLogError::Closed))
     }
 
     /// Fails while applied rows wait in memory because they cannot be written.
     pub fn check_writable(&self) -> Result<(), AuditLogError> {
-        locked(&self.counters.write_failure).clone().map(AuditLogError::Unwritable).map_or(Ok(()), Err)
+        self.counters.write_failure.lock().clone().map(AuditLogError::Unwritable).map_or(Ok(()), Err)
     }
 
     #[must_use]
@@ -426,7 +426,7 @@ impl RowReader {
     /// Returns the last removed row, or row 0 if none has been removed.
     #[must_use]
     pub fn anchor(&self) -> AuditLogHead {
-        *locked(&self.counters.anchor)
+        *self.counters.anchor.lock()
     }
 
     /// Returns the position of the last stored row, or the anchor if no rows are stored.

@@ -13,12 +13,13 @@ pub(crate) mod status;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use openraft::ServerState;
+use parking_lot::Mutex;
 use tessera_core::state::StateRead;
 use tessera_core::state::txn::{Outcome, Revision, Txn};
 use tessera_core::time::UnixMillis;
@@ -28,7 +29,6 @@ use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Status;
 
 use crate::audit_log::RowReader;
-use crate::concurrency::mutex::locked;
 use crate::config::StoreConfig;
 use crate::consensus::context::NodeContext;
 use crate::consensus::divergence_check;
@@ -90,7 +90,7 @@ impl RaftRuntime {
     }
 
     fn take(&self) -> Option<Runtime> {
-        locked(&self.runtime).take()
+        self.runtime.lock().take()
     }
 }
 

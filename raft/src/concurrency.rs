@@ -1,6 +1,5 @@
-//! Locks, queues, connection limits and blocking work on the async runtime.
+//! Queues, connection limits and blocking work on the async runtime.
 
 pub mod blocking;
 pub(crate) mod coalescing_queue;
 pub mod connection_limit;
-pub(crate) mod mutex;

@@ -6,11 +6,12 @@ mod forward;
 use std::collections::BTreeMap;
 use std::future::ready;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{FutureExt as _, Stream, StreamExt};
 use openraft::raft::{TransferLeaderRequest, VoteRequest};
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
@@ -23,7 +24,6 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer;
 
 use crate::concurrency::connection_limit::ConnectionLimit;
-use crate::concurrency::mutex::locked;
 use crate::consensus::context::NodeContext;
 use crate::consensus::election;
 use crate::format::format_level;
@@ -117,7 +117,7 @@ impl Service {
         let rejection = || Status::unauthenticated("the certificate does not belong to this cluster");
         let certificates = request.peer_certs().ok_or_else(rejection)?;
         let certificate: &CertificateDer<'_> = certificates.first().ok_or_else(rejection)?;
-        let mut senders = locked(&self.node_ids_by_certificate);
+        let mut senders = self.node_ids_by_certificate.lock();
         if senders.len() >= CERTIFICATE_CACHE_SIZE {
             senders.clear();
         }
@@ -176,7 +176,7 @@ impl Service {
 
     /// Logs a rejection unless it repeats the last one for this peer.
     fn log_rejection(&self, sender: NodeId, status: &Status) {
-        let mut rejections = locked(&self.last_rejections);
+        let mut rejections = self.last_rejections.lock();
         if rejections.get(&sender).is_none_or(|known| known != status.message()) {
             tracing::error!(node = sender, reason = status.message(), "rejected a peer");
             rejections.insert(sender, status.message().to_owned());

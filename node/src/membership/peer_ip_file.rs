@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::PoisonError;
 use std::time::Duration;
 
 use tokio::task::spawn_blocking;
@@ -27,7 +26,7 @@ pub(crate) async fn persist(node: Node) {
     let content = secret_file::read(&path(&node), FILE_BYTES_MAX).unwrap_or_default();
     let mut saved = parse(&String::from_utf8_lossy(&content));
     for (id, ip) in &saved {
-        node.store().peer_ips().lock().unwrap_or_else(PoisonError::into_inner).entry(*id).or_insert(*ip);
+        node.store().peer_ips().lock().entry(*id).or_insert(*ip);
     }
     loop {
         tokio::time::sleep(SAVE_INTERVAL).await;
@@ -49,7 +48,7 @@ pub(crate) async fn persist(node: Node) {
 /// Returns the IP addresses of the members that advertise a host name.
 fn current_ips(node: &Node) -> BTreeMap<u64, IpAddr> {
     let members = node.store().status().members;
-    let mut ips = node.store().peer_ips().lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let mut ips = node.store().peer_ips().lock().clone();
     ips.retain(|id, _| members.get(id).is_some_and(|member| member.raft_addr.parse::<SocketAddr>().is_err()));
     ips
 }

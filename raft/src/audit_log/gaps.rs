@@ -8,7 +8,6 @@ use tessera_core::record::AuditGapV1;
 use tessera_core::state::txn::Revision;
 
 use super::{AuditLog, ChainHash, ChainedRow, RowReader, next_chain_hash};
-use crate::concurrency::mutex::locked;
 
 #[derive(Clone, Debug, Default)]
 pub struct Gaps {
@@ -47,7 +46,7 @@ impl ChainedRow {
 impl RowReader {
     #[must_use]
     pub fn gaps(&self) -> Gaps {
-        locked(&self.counters.gaps).clone()
+        self.counters.gaps.lock().clone()
     }
 }
 
@@ -55,7 +54,7 @@ impl AuditLog {
     /// Adopts the gaps of the replicated state, unless newer ones are known.
     pub fn set_gaps(&self, gaps: Gaps) {
         {
-            let mut known = locked(&self.reader.counters.gaps);
+            let mut known = self.reader.counters.gaps.lock();
             if gaps.revision <= known.revision {
                 return;
             }

@@ -7,8 +7,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tessera_core::audit::action::ActionClass;
 use tessera_core::audit::detail::Detail;
 use tessera_core::audit::login_outcome::{LoginOutcome, LoginResult};
@@ -17,7 +18,6 @@ use tessera_core::time::UnixMillis;
 
 use super::search_index::{Segment, kind_code, row_range, segment_of};
 use super::{AuditLogError, RowReader};
-use crate::concurrency::mutex::locked;
 
 const HOUR_MS: u64 = 3_600_000;
 /// Roll-ups of segments older than this are dropped from memory.
@@ -52,7 +52,7 @@ pub(super) struct RollupCache(Mutex<BTreeMap<u64, Arc<Rollup>>>);
 
 impl RollupCache {
     pub(super) fn clear(&self) {
-        locked(&self.0).clear();
+        self.0.lock().clear();
     }
 }
 
@@ -89,7 +89,7 @@ impl RowReader {
                 break;
             }
         }
-        locked(&self.rollups.0).retain(|number, _| *number >= oldest);
+        self.rollups.0.lock().retain(|number, _| *number >= oldest);
         Ok(())
     }
 
@@ -97,7 +97,7 @@ impl RowReader {
     fn rollup(&self, number: u64, rows: &RangeInclusive<u64>) -> Result<Arc<Rollup>, AuditLogError> {
         let (first, last) = row_range(number).into_inner();
         let rows = first.max(*rows.start())..=last.min(*rows.end());
-        if let Some(cached) = locked(&self.rollups.0).get(&number).filter(|cached| cached.rows == rows) {
+        if let Some(cached) = self.rollups.0.lock().get(&number).filter(|cached| cached.rows == rows) {
             return Ok(cached.clone());
         }
         let rollup = Arc::new(self.index.with_segment_uncached(number, self, |segment| Rollup {
@@ -105,7 +105,7 @@ impl RowReader {
             logins: count_logins(segment, &rows).unwrap_or_default(),
             rows,
         })?);
-        locked(&self.rollups.0).insert(number, rollup.clone());
+        self.rollups.0.lock().insert(number, rollup.clone());
         Ok(rollup)
     }
 }

@@ -8,7 +8,6 @@ use super::{
     ANCHOR_KEY, AuditLogError, AuditLogHead, CONTIGUOUS_KEY, ChainHash, ChainedRow, RowReader,
     catch_sled_panic, encode_anchor, next_chain_hash,
 };
-use crate::concurrency::mutex::locked;
 
 /// Keys deleted per batch. Kept small so that appends are not delayed.
 const DELETE_BATCH_KEYS: usize = 256;
@@ -200,7 +199,7 @@ impl RowStore {
         let database = self.reader.database()?;
         catch_sled_panic(|| Ok(database.meta.insert(ANCHOR_KEY, encode_anchor(anchor))?))?;
         database.sync()?;
-        *locked(&self.reader.counters.anchor) = anchor;
+        *self.reader.counters.anchor.lock() = anchor;
         self.remove_below = anchor.number.saturating_add(1);
         if self.tail.number <= anchor.number {
             self.tail = anchor;

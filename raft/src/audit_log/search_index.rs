@@ -12,16 +12,16 @@ use std::collections::{BTreeMap, HashMap};
 use std::fs;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tessera_core::audit::GenericAuditLogRow;
 use tessera_core::audit::search::{Column, Condition, RowKind, TEXT_COLUMNS, text_columns};
 use tessera_core::time::UnixMillis;
 
 use super::{AuditLogError, ChainHash, ChainedRow, RowReader, consecutive};
-use crate::concurrency::mutex::locked;
 use crate::format::codec;
 use crate::format::codec::zero_copy::Reader;
 use crate::storage::disk::io_error;
@@ -228,11 +228,7 @@ impl Index {
 
     /// Forgets the segments in memory.
     pub(super) fn clear(&self) {
-        *self.lock() = Segments::default();
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Segments> {
-        locked(&self.segments)
+        *self.segments.lock() = Segments::default();
     }
 
     fn check_stopped(&self) -> Result<(), AuditLogError> {
@@ -245,7 +241,7 @@ impl Index {
             self.check_stopped()?;
             let complete = audit_log.status().contiguous_up_to;
             let first_kept = audit_log.anchor().number.saturating_add(1);
-            let mut segments = self.lock();
+            let mut segments = self.segments.lock();
             let next = segments.active.as_ref().map(|active| active.segment.next_row());
             let next = match next.filter(|next| *next >= first_kept) {
                 Some(next) => next,
@@ -273,7 +269,7 @@ impl Index {
 
     /// Returns the number of the segment being filled. All earlier segments are full.
     pub(super) fn active_segment(&self) -> u64 {
-        self.lock().active.as_ref().map_or(0, |active| segment_of(active.segment.first))
+        self.segments.lock().active.as_ref().map_or(0, |active| segment_of(active.segment.first))
     }
 
     /// Builds missing segment files and deletes fully expired ones.
@@ -289,7 +285,7 @@ impl Index {
         for path in files.filter_map(Result::ok).map(|file| file.path()) {
             let number = path.file_name().and_then(|name| u64::from_str_radix(name.to_str()?, 16).ok());
             if number.is_some_and(|number| number < first) {
-                self.lock().full_segments.retain(|known, _| *known >= first);
+                self.segments.lock().full_segments.retain(|known, _| *known >= first);
                 if let Err(error) = fs::remove_file(&path) {
                     tracing::debug!(path = %path.display(), error = %error, "failed to delete an index segment");
                 }
@@ -305,7 +301,7 @@ impl Index {
         f: impl FnOnce(&Segment) -> T,
     ) -> Result<T, AuditLogError> {
         {
-            let segments = self.lock();
+            let segments = self.segments.lock();
             if let Some(active) = &segments.active
                 && segment_of(active.segment.first) == number
             {
@@ -323,7 +319,8 @@ impl Index {
         f: impl FnOnce(&Segment) -> T,
     ) -> Result<T, AuditLogError> {
         self.check_stopped()?;
-        let is_in_memory = number >= self.active_segment() || self.lock().full_segments.contains_key(&number);
+        let is_in_memory =
+            number >= self.active_segment() || self.segments.lock().full_segments.contains_key(&number);
         if !is_in_memory && let Some(segment) = self.read(number, audit_log) {
             return Ok(f(&segment));
         }
@@ -332,7 +329,7 @@ impl Index {
 
     /// Returns a full segment from the cache or its file, or rebuilds it from the rows.
     fn full_segment(&self, number: u64, audit_log: &RowReader) -> Result<Arc<Segment>, AuditLogError> {
-        if let Some(cached) = self.lock().full_segments.get(&number) {
+        if let Some(cached) = self.segments.lock().full_segments.get(&number) {
             return Ok(cached.clone());
         }
         let segment = match self.read(number, audit_log) {
@@ -343,7 +340,7 @@ impl Index {
                 new_segment
             }
         };
-        self.lock().cache(number, &segment);
+        self.segments.lock().cache(number, &segment);
         Ok(segment)
     }
 
@@ -402,7 +399,7 @@ impl Index {
         bytes.extend_from_slice(&crc32fast::hash(&compressed).to_le_bytes());
         bytes.extend_from_slice(&compressed);
         fs::create_dir_all(&self.dir).map_err(io_error("create", &self.dir))?;
-        let (path, temporary) = (self.path(number), locked(&self.temp_path));
+        let (path, temporary) = (self.path(number), self.temp_path.lock());
         fs::write(&*temporary, bytes).map_err(io_error("write", &temporary))?;
         Ok(fs::rename(&*temporary, &path).map_err(io_error("rename", &path))?)
     }

@@ -12,7 +12,6 @@ use std::time::{Duration, Instant};
 
 use super::row_store::RowStore;
 use super::{AuditLogError, BATCH_ROWS, ChainedRow, Request, RowReader, SALVAGE_INTERVAL, open};
-use crate::concurrency::mutex::locked;
 use crate::diagnostics::error_chain::{format_with_source, root_cause};
 use crate::storage::disk::{DiskSpace, MIN_FREE_BYTES, io_error, is_fd_exhaustion};
 
@@ -194,7 +193,7 @@ impl Writer {
             self.recovery = Some(Recovery::Reopen { is_corrupt: error.is_corruption() });
         }
         let (counters, cause) = (&self.reader.counters, root_cause(error));
-        if locked(&counters.write_failure).replace(cause.clone()) != Some(cause) {
+        if counters.write_failure.lock().replace(cause.clone()) != Some(cause) {
             tracing::error!(
                 error = %format_with_source(error),
                 "failed to write to the audit log; keeping the rows and retrying"
@@ -222,7 +221,7 @@ impl Writer {
             self.store.store(rows, false)?;
             self.store.sync()?;
         }
-        *locked(&self.reader.counters.write_failure) = None;
+        *self.reader.counters.write_failure.lock() = None;
         tracing::info!(rows = self.unsynced.len(), "writing to the audit log has resumed");
         Ok(())
     }
@@ -232,7 +231,7 @@ impl Writer {
         if salvage {
             self.salvaged_at = Some(Instant::now());
         }
-        let (failed, dir) = (locked(&self.reader.database).take(), self.dir.clone());
+        let (failed, dir) = (self.reader.database.lock().take(), self.dir.clone());
         let thread = thread::Builder::new().name("history-open".to_owned()).spawn(move || {
             drop(failed.inspect(|database| database.evict_cached_pages()));
             open::open(&dir, salvage)
@@ -245,8 +244,8 @@ impl Writer {
     fn adopt(&mut self, opened: &RowReader) -> Result<(), AuditLogError> {
         let counters = &self.reader.counters;
         counters.last_contiguous_row.store(opened.status().contiguous_up_to, Ordering::Release);
-        *locked(&counters.anchor) = opened.anchor();
-        *locked(&self.reader.database) = Some(opened.database()?);
+        *counters.anchor.lock() = opened.anchor();
+        *self.reader.database.lock() = Some(opened.database()?);
         self.store = RowStore::new(self.reader.clone())?;
         Ok(())
     }

@@ -9,7 +9,6 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::{ClusterError, JoinRequest, Member, RandomId, Store};
-use crate::concurrency::mutex::locked;
 use crate::diagnostics::error_chain::root_cause;
 use crate::format::type_config::NodeId;
 use crate::proto::OrderRequest;
@@ -130,7 +129,7 @@ impl Store {
     /// Takes the receiver of incoming join requests. Only the first call returns `Some`.
     #[must_use]
     pub fn take_join_requests(&self) -> Option<mpsc::Receiver<JoinRequest>> {
-        locked(&self.inner.join_requests).take()
+        self.inner.join_requests.lock().take()
     }
 
     /// Atomically promotes the learner `new` and permanently removes `old`. Leader only.

@@ -4,11 +4,11 @@
 //! would produce the next item, and every command is sent separately. Here, the first writer defers the wakeup until
 //! its thread has no other ready tasks, which adds no delay on an idle node.
 
-use crate::concurrency::mutex::locked;
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::task::yield_now;
 
@@ -29,12 +29,6 @@ struct Shared<T> {
     items: Mutex<QueueState<T>>,
     not_empty: Notify,
     limit: usize,
-}
-
-impl<T> Shared<T> {
-    fn items(&self) -> MutexGuard<'_, QueueState<T>> {
-        locked(&self.items)
-    }
 }
 
 /// The sending half. After it is dropped, the reader can still drain the queue.
@@ -87,7 +81,7 @@ pub(crate) fn queue<T>(limit: usize) -> (Writer<T>, Reader<T>) {
 impl<T> Writer<T> {
     pub(crate) fn push(&self, item: T) -> Result<WakeGuard<'_>, PushError<T>> {
         let now = Instant::now();
-        let mut items = self.0.items();
+        let mut items = self.0.items.lock();
         if items.is_closed {
             return Err(PushError::Closed(item));
         }
@@ -106,13 +100,13 @@ impl<T> Writer<T> {
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.0.items().waiting.len()
+        self.0.items.lock().waiting.len()
     }
 }
 
 impl<T> Drop for Writer<T> {
     fn drop(&mut self) {
-        self.0.items().is_closed = true;
+        self.0.items.lock().is_closed = true;
         self.0.not_empty.notify_one();
     }
 }
@@ -122,7 +116,7 @@ impl<T> Reader<T> {
     pub(crate) async fn wait_non_empty(&self) -> bool {
         loop {
             {
-                let items = self.0.items();
+                let items = self.0.items.lock();
                 if !items.waiting.is_empty() || items.is_closed {
                     return !items.waiting.is_empty();
                 }
@@ -133,7 +127,7 @@ impl<T> Reader<T> {
 
     /// Dequeues items until `max_count` or `max_bytes` is reached.
     pub(crate) fn take(&self, max_count: usize, max_bytes: usize, size: impl Fn(&T) -> usize) -> Vec<T> {
-        let waiting = &mut self.0.items().waiting;
+        let waiting = &mut self.0.items.lock().waiting;
         let mut bytes = 0;
         let fits = |item: &&T| {
             let had_room = bytes < max_bytes;
@@ -147,7 +141,7 @@ impl<T> Reader<T> {
 
 impl<T> Drop for Reader<T> {
     fn drop(&mut self) {
-        let mut items = self.0.items();
+        let mut items = self.0.items.lock();
         items.is_closed = true;
         items.waiting.clear();
     }
@@ -186,7 +180,7 @@ mod tests {
             if cancels {
                 drop(guard.wake_after_yield());
             } else {
-                writer.0.items().non_empty_since -= MAX_WAKE_DELAY;
+                writer.0.items.lock().non_empty_since -= MAX_WAKE_DELAY;
                 writer.push(2).unwrap();
             }
             assert!(poll!(filled).is_ready());

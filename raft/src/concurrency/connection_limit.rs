@@ -6,14 +6,13 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rustix::process::{Resource, getrlimit};
 use tessera_core::context::login_origin::Source;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
-
-use super::mutex::locked;
 
 /// A flood must not fill the log.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
@@ -68,7 +67,7 @@ impl ConnectionLimit {
     pub async fn admit(&self, address: IpAddr) -> Slot {
         let ((open, closer), source) = (oneshot::channel(), Source::new(address));
         let mut slot = {
-            let mut table = locked(&self.table);
+            let mut table = self.table.lock();
             let id = table.last_id + 1;
             table.last_id = id;
             table.update(source, |all| all.insert(id, closer));
@@ -83,7 +82,7 @@ impl ConnectionLimit {
     }
 
     fn evict(&self) {
-        let mut table = locked(&self.table);
+        let mut table = self.table.lock();
         let Some(&(connections, _, source)) = table.ranking.last() else { return };
         table.update(source, Connections::pop_first);
         if table.logged_at.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
@@ -117,7 +116,7 @@ impl Slot {
 
     /// Counts the connection for the client that its proxy has named.
     pub fn reassign(&mut self, address: IpAddr) {
-        let mut table = locked(&self.table);
+        let mut table = self.table.lock();
         let closer = table.update(self.source, |all| all.remove_entry(&self.id));
         self.source = Source::new(address);
         table.update(self.source, |all| all.extend(closer));
@@ -126,7 +125,7 @@ impl Slot {
 
 impl Drop for Slot {
     fn drop(&mut self) {
-        locked(&self.table).update(self.source, |all| all.remove(&self.id));
+        self.table.lock().update(self.source, |all| all.remove(&self.id));
     }
 }
 
@@ -149,10 +148,10 @@ mod tests {
             hops.for_each(|client| slot.reassign(client));
             tokio::spawn(async move {
                 slot.hold(pending::<()>()).await;
-                locked(&closed).push(position);
+                closed.lock().push(position);
             });
         }
-        locked(&closed).clone()
+        closed.lock().clone()
     }
 
     #[tokio::test]
@@ -180,7 +179,7 @@ mod tests {
             slot.reassign([192, 0, 2, host].into());
             assert_eq!(slot.hold(async { host }).await, Some(host));
         }
-        let table = locked(&limit.table);
+        let table = limit.table.lock();
         assert!(table.by_source.is_empty() && table.ranking.is_empty() && table.logged_at.is_none());
     }
 }

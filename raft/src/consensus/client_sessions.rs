@@ -11,13 +11,13 @@
 //! [`CommitError::OutcomeUnknown`]. This is unlikely in practice, because commits time out after five seconds.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tessera_core::state::txn::{Outcome, Txn, TxnId};
 use tokio::time::Instant;
 
-use crate::concurrency::mutex::locked;
 use crate::consensus::proposer::{CommitError, Proposer};
 use crate::format::batch::{Command, CommandReply, encode_command};
 use crate::format::type_config::NodeId;
@@ -51,7 +51,7 @@ impl Session {
     /// Allocates the next sequence number. Returns `None` if the new number would be too far ahead of the oldest
     /// pending sequence number.
     fn next(self: &Arc<Self>) -> Option<SequenceGuard> {
-        let mut numbers = locked(&self.sequences);
+        let mut numbers = self.sequences.lock();
         let number = numbers.last.saturating_add(1);
         if numbers.pending.first().is_some_and(|oldest| number - oldest >= MAX_SEQUENCE_SPAN) {
             return None;
@@ -62,14 +62,14 @@ impl Session {
     }
 
     fn acked_below(&self) -> u64 {
-        let numbers = locked(&self.sequences);
+        let numbers = self.sequences.lock();
         numbers.pending.first().copied().unwrap_or_else(|| numbers.last.saturating_add(1))
     }
 }
 
 impl Drop for SequenceGuard {
     fn drop(&mut self) {
-        locked(&self.session.sequences).pending.remove(&self.number);
+        self.session.sequences.lock().pending.remove(&self.number);
     }
 }
 
@@ -152,7 +152,7 @@ impl Sessions {
         match self.proposer.propose(bytes, deadline).await {
             Ok((CommandReply::Session(id), _)) => {
                 let session = Arc::new(Session::new(id));
-                *locked(&self.current) = Some(session.clone());
+                *self.current.lock() = Some(session.clone());
                 Ok(session)
             }
             Ok(_) | Err(CommitError::OutcomeUnknown) => Err(CommitError::Unavailable),
@@ -161,7 +161,7 @@ impl Sessions {
     }
 
     fn usable_session(&self, unusable: Option<&Arc<Session>>) -> Option<Arc<Session>> {
-        let current = locked(&self.current).clone()?;
+        let current = self.current.lock().clone()?;
         if unusable.is_some_and(|unusable| Arc::ptr_eq(unusable, &current)) { None } else { Some(current) }
     }
 }

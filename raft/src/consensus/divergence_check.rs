@@ -8,16 +8,16 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Status;
 
-use crate::concurrency::mutex::locked;
 use crate::consensus::proposer::{CommitError, Proposer};
 use crate::format::batch::{Command, CommandReply, encode_command};
 use crate::format::type_config::NodeId;
@@ -100,7 +100,7 @@ impl Checkpoints {
 
     /// Returns the members whose state differed from this node's in the last comparison.
     pub(crate) fn diverged_nodes(&self) -> Vec<NodeId> {
-        let compared = locked(&self.comparisons);
+        let compared = self.comparisons.lock();
         compared.iter().filter(|(_, compared)| !compared.digests_match).map(|(node, _)| *node).collect()
     }
 
@@ -126,7 +126,7 @@ impl Checkpoints {
             own.iter().rev().take_while(|own| own.index >= from).find_map(pair)?
         };
         let compared = PeerComparison { peer_checkpoint: theirs, digests_match: own.digest == theirs.digest };
-        let previous = locked(&self.comparisons).insert(node, compared);
+        let previous = self.comparisons.lock().insert(node, compared);
         let is_new = previous.is_none_or(|previous| previous.peer_checkpoint != theirs);
         if is_new && compared.digests_match {
             tracing::debug!(node, raft.index = own.index, "state digests match");
@@ -147,11 +147,11 @@ impl Checkpoints {
 
     /// Forgets nodes that are no longer members.
     fn retain_members(&self, members: &BTreeSet<NodeId>) {
-        locked(&self.comparisons).retain(|node, _| members.contains(node));
+        self.comparisons.lock().retain(|node, _| members.contains(node));
     }
 
     fn already_compared(&self, node: NodeId, index: u64) -> bool {
-        let compared = locked(&self.comparisons);
+        let compared = self.comparisons.lock();
         compared.get(&node).is_some_and(|compared| compared.peer_checkpoint.index >= index)
     }
 }
@@ -307,7 +307,7 @@ impl DivergenceChecker {
             }
             tokio::time::sleep(RETRY_DELAY_MIN).await;
         }
-        let compared = locked(&self.checkpoints.comparisons);
+        let compared = self.checkpoints.comparisons.lock();
         let mut states =
             vec![ComparedState { node: self.node, checkpoint: self.checkpoints.newest(), equal: true }];
         states.extend(self.peer_addresses().into_keys().map(|node| {

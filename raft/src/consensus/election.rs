@@ -13,8 +13,8 @@
 mod simulation;
 
 use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -22,10 +22,10 @@ use futures::stream::FuturesUnordered;
 use openraft::ServerState;
 use openraft::errors::RaftError;
 use openraft::raft::{VoteRequest, VoteResponse};
+use parking_lot::Mutex;
 use tessera_core::state::StateRead;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::concurrency::mutex::locked;
 use crate::config::Timing;
 use crate::format::type_config::{LogId, Membership, NodeId, TypeConfig};
 use crate::replica::cluster_time::Clock;
@@ -97,7 +97,7 @@ impl ElectionTimers {
     }
 
     fn record_contested_term(&self, term: u64) {
-        let mut terms = locked(&self.contested_terms);
+        let mut terms = self.contested_terms.lock();
         if terms.back().is_none_or(|(latest, _)| *latest < term) {
             terms.push_back((term, Instant::now()));
         }
@@ -109,7 +109,7 @@ impl ElectionTimers {
     /// Returns the factor for the election timeout. Repeated elections mean that it is too short for this host.
     fn backoff(&self) -> u32 {
         let recent =
-            locked(&self.contested_terms).iter().filter(|(_, at)| at.elapsed() < BACKOFF_PERIOD).count();
+            self.contested_terms.lock().iter().filter(|(_, at)| at.elapsed() < BACKOFF_PERIOD).count();
         1 << recent.saturating_sub(1)
     }
 

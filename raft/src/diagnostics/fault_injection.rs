@@ -93,12 +93,13 @@ mod watcher {
     use std::{
         env, fs,
         path::PathBuf,
-        sync::{Arc, LazyLock, Mutex, Weak},
+        sync::{Arc, LazyLock, Weak},
         time::Duration,
     };
 
+    use parking_lot::Mutex;
+
     use super::{Faults, Step};
-    use crate::concurrency::mutex::locked;
 
     /// How often the file is read.
     const INTERVAL: Duration = Duration::from_millis(20);
@@ -107,7 +108,7 @@ mod watcher {
         LazyLock::new(|| watch(env::var_os("TESSERA_TEST_FAULTS")?.into()));
 
     pub(crate) fn current() -> Faults {
-        WATCHED_FAULTS.as_ref().map_or_else(Faults::default, |faults| *locked(faults))
+        WATCHED_FAULTS.as_ref().map_or_else(Faults::default, |faults| *faults.lock())
     }
 
     fn watch(file: PathBuf) -> Option<Arc<Mutex<Faults>>> {
@@ -116,7 +117,7 @@ mod watcher {
         let weak_faults: Weak<Mutex<Faults>> = Arc::downgrade(&faults);
         let poll_file = move || {
             while let Some(faults) = weak_faults.upgrade() {
-                *locked(&faults) = read();
+                *faults.lock() = read();
                 super::pause(INTERVAL);
             }
         };

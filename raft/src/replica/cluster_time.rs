@@ -9,14 +9,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::sync::{Mutex, MutexGuard};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use parking_lot::Mutex;
 use rustix::time::{ClockId, clock_gettime};
 use tessera_core::time::UnixMillis;
 use tokio::sync::watch;
 
-use crate::concurrency::mutex::locked;
 use crate::diagnostics::fault_injection;
 use crate::format::type_config::NodeId;
 
@@ -178,7 +177,7 @@ impl Clock {
     /// Records the cluster time reported by the leader.
     pub(crate) fn record_leader_time(&self, leader: NodeId, sent_at: i64, received_at: i64, remote_ms: u64) {
         let reading = ClockReading::new(sent_at, received_at, remote_ms);
-        let mut sync = self.sync_state();
+        let mut sync = self.sync_state.lock();
         sync.set_leader(leader);
         sync.readings.retain(|earlier| earlier.is_consistent_with(&reading));
         sync.readings.push_back(reading);
@@ -195,7 +194,10 @@ impl Clock {
     /// Records a peer's wall clock. 0 is an unset field, which must not pull the median back to 1970.
     pub(crate) fn record_wall_clock(&self, member: NodeId, sent_at: i64, received_at: i64, remote_ms: u64) {
         if remote_ms != 0 && received_at.saturating_sub(sent_at) <= ROUND_TRIP_MAX_MS {
-            self.sync_state().wall_clocks.insert(member, ClockReading::new(sent_at, received_at, remote_ms));
+            self.sync_state
+                .lock()
+                .wall_clocks
+                .insert(member, ClockReading::new(sent_at, received_at, remote_ms));
         }
     }
 
@@ -217,8 +219,13 @@ impl Clock {
     }
 
     fn prepare_at(&self, now_ms: i64, local_offset_ms: i64, voters: &BTreeSet<NodeId>, state: UnixMillis) {
-        let median =
-            self.sync_state().median(self.node, local_offset_ms, voters, now_ms, TieBreaker::State(state));
+        let median = self.sync_state.lock().median(
+            self.node,
+            local_offset_ms,
+            voters,
+            now_ms,
+            TieBreaker::State(state),
+        );
         if let Some(median) = median.filter(|median| !median.is_uncertain && !self.is_synced()) {
             self.offset_ms.store(median.offset_ms, Ordering::Relaxed);
             self.mark_synced();
@@ -241,7 +248,7 @@ impl Clock {
         voters: &BTreeSet<NodeId>,
         state: UnixMillis,
     ) -> bool {
-        let mut sync = self.sync_state();
+        let mut sync = self.sync_state.lock();
         sync.set_leader(self.node);
         let offset = self.offset_ms.load(Ordering::Relaxed);
         let reference = if self.is_synced() { TieBreaker::Offset(offset) } else { TieBreaker::State(state) };
@@ -289,10 +296,6 @@ impl Clock {
         self.mark_synced();
         sync.skewed_since = None;
         true
-    }
-
-    fn sync_state(&self) -> MutexGuard<'_, SyncState> {
-        locked(&self.sync_state)
     }
 }
 

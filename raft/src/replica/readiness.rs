@@ -5,13 +5,13 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::concurrency::mutex::locked;
 use crate::config::StoreConfig;
 use crate::format::type_config::{Membership, NodeId};
 use crate::replica::raft_handle::ServerMetrics;
@@ -140,12 +140,12 @@ impl Health {
 
     /// Records that a member voted for this node.
     pub(crate) fn record_vote_from(&self, member: NodeId) {
-        locked(&self.observations).record_contact(member);
+        self.observations.lock().record_contact(member);
     }
 
     /// Records a follower's response and the duration of its last log write.
     pub(crate) fn record_response(&self, member: NodeId, round_trip: Duration, sync: Duration) {
-        let mut state = locked(&self.observations);
+        let mut state = self.observations.lock();
         let contact = state.record_contact(member);
         contact.round_trip.add(round_trip);
         contact.sync_time = sync;
@@ -153,19 +153,20 @@ impl Health {
 
     /// Returns the round-trip time to `member`, or zero if it has not been measured.
     pub(crate) fn round_trip_to(&self, member: NodeId) -> Duration {
-        locked(&self.observations)
+        self.observations
+            .lock()
             .contacts
             .get(&member)
             .map_or(Duration::ZERO, |contact| contact.round_trip.get())
     }
 
     pub(crate) fn set_round_trip_to_leader(&self, round_trip: Duration) {
-        locked(&self.observations).round_trip_to_leader = round_trip;
+        self.observations.lock().round_trip_to_leader = round_trip;
     }
 
     /// Returns how long this node waits without leader contact before it grants a pre-vote.
     pub(crate) fn election_timeout(&self) -> Duration {
-        round_trip::election_timeout(self.election_timeout, locked(&self.observations).round_trip_to_leader)
+        round_trip::election_timeout(self.election_timeout, self.observations.lock().round_trip_to_leader)
     }
 
     /// Returns the time after which a quorum of this leader's followers would grant a pre-vote.
@@ -191,7 +192,7 @@ impl Health {
     /// Records a request from the leader. `age` is the time since a quorum last acknowledged that leader.
     pub(crate) fn record_leader_request(&self, age: Duration, committed: Option<u64>) {
         let applied = self.published_state.applied_index();
-        let mut state = locked(&self.observations);
+        let mut state = self.observations.lock();
         state.leader_quorum_ack = state.leader_quorum_ack.max(Instant::now().checked_sub(age));
         if let Some(committed) = committed {
             state.apply_progress.record_commit(committed, applied, self.stall_limit);
@@ -203,7 +204,7 @@ impl Health {
     pub(crate) fn record_applied_by_peer(&self, index: u64) {
         // A follower may apply an entry just before the leader does.
         if !self.is_leader() {
-            let known = &mut locked(&self.observations).apply_progress.known_commit;
+            let known = &mut self.observations.lock().apply_progress.known_commit;
             *known = index.max(*known);
         }
     }
@@ -212,7 +213,7 @@ impl Health {
     /// quorum has responded.
     fn quorum_bound(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
         let members = self.metrics.get()?.borrow().membership_config.clone();
-        let state = locked(&self.observations);
+        let state = self.observations.lock();
         majority_bound(members.membership(), |voter| {
             if voter == self.node { Some(Duration::ZERO) } else { state.contacts.get(&voter).map(&measure) }
         })
@@ -264,7 +265,7 @@ impl Health {
 
     /// Returns true if a quorum has recently acknowledged the leader, which may be this node or another one.
     pub(crate) fn has_quorum(&self) -> bool {
-        let reported = locked(&self.observations).leader_quorum_ack.map_or(Duration::MAX, |at| at.elapsed());
+        let reported = self.observations.lock().leader_quorum_ack.map_or(Duration::MAX, |at| at.elapsed());
         reported.min(self.time_since_quorum_ack()) <= self.quorum_timeout()
     }
 
@@ -292,14 +293,14 @@ impl Health {
 
     /// Returns how many entries this node has yet to apply, including committed ones that it has not received.
     pub(crate) fn lag(&self, last_log_index: u64) -> u64 {
-        let head = locked(&self.observations).apply_progress.known_commit.max(last_log_index);
+        let head = self.observations.lock().apply_progress.known_commit.max(last_log_index);
         head.saturating_sub(self.published_state.applied_index().unwrap_or_default())
     }
 
     /// Returns true if the state machine lags too far to serve a login in time.
     pub(crate) fn is_behind(&self) -> bool {
         let applied = self.published_state.applied_index();
-        locked(&self.observations).apply_progress.is_behind(applied, self.stall_limit)
+        self.observations.lock().apply_progress.is_behind(applied, self.stall_limit)
     }
 }
 

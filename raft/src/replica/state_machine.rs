@@ -5,7 +5,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use std::{io, thread};
 
@@ -14,12 +14,12 @@ use futures::{Stream, TryStreamExt as _};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, SnapshotMeta};
+use parking_lot::Mutex;
 use tessera_core::state::txn::Revision;
 use tokio::sync::{Notify, oneshot, watch};
 
 use crate::audit_log::ChainedRow;
 use crate::concurrency::blocking::{lower_priority, run_blocking_if_large};
-use crate::concurrency::mutex::locked;
 use crate::diagnostics::error_chain::format_with_source;
 use crate::diagnostics::fault_injection::{self, Step};
 use crate::format::batch::{Batch, Command, CommandReply, ParsedCommand};
@@ -85,7 +85,7 @@ impl PublishedState {
 
     #[must_use]
     pub fn snapshot(&self) -> Option<SnapshotFile> {
-        locked(&self.snapshot).clone()
+        self.snapshot.lock().clone()
     }
 
     pub(crate) fn format_level(&self) -> u32 {
@@ -93,7 +93,7 @@ impl PublishedState {
     }
 
     fn set_snapshot(&self, file: SnapshotFile) {
-        *locked(&self.snapshot) = Some(file);
+        *self.snapshot.lock() = Some(file);
     }
 }
 
@@ -367,13 +367,13 @@ pub(crate) struct CheckpointSlot {
 
 impl CheckpointSlot {
     pub(crate) fn put(&self, index: u64, state: State) {
-        *locked(&self.state) = Some((index, state));
+        *self.state.lock() = Some((index, state));
         self.filled.notify_one();
     }
 
     pub(crate) async fn take(&self) -> (u64, State) {
         loop {
-            if let Some(checkpoint) = locked(&self.state).take() {
+            if let Some(checkpoint) = self.state.lock().take() {
                 return checkpoint;
             }
             self.filled.notified().await;

@@ -14,16 +14,16 @@ use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::{Stream, stream};
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{EntryPayload, LogIdOptionExt as _, LogState, OptionalSend, RaftLogReader};
+use parking_lot::Mutex;
 use thiserror::Error;
 use tokio::sync::{Semaphore, oneshot, watch};
 
-use crate::concurrency::mutex::locked;
 use crate::diagnostics::fault_injection::{self, Step};
 use crate::format::codec::{self, CodecError, EnvelopeKind, MembershipV1};
 use crate::format::type_config::{Entry, LogId, Membership, NodeId, Payload, TypeConfig, Vote};
@@ -184,7 +184,7 @@ impl LogStore {
             return Ok(());
         }
         let committed = self.read_committed().await?.filter(|id| id.index < snapshot.index);
-        let purged = locked(&self.reader.cache).purged;
+        let purged = self.reader.cache.lock().purged;
         self.truncate_after(committed.max(purged)).await
     }
 
@@ -216,19 +216,19 @@ impl LogReader {
             Bound::Excluded(end) => *end,
             Bound::Unbounded => u64::MAX,
         };
-        locked(&self.cache).range(start, end).cloned().collect()
+        self.cache.lock().range(start, end).cloned().collect()
     }
 
     #[must_use]
     pub fn stats(&self) -> LogStats {
-        let cache = locked(&self.cache);
+        let cache = self.cache.lock();
         LogStats { entries: cache.entries.len(), bytes: cache.bytes }
     }
 
     /// Returns the last index to purge so that the log shrinks to `bytes`, or `None` if there is nothing to purge. The
     /// result never exceeds `snapshot_index`, the last index in the snapshot.
     pub(crate) fn purge_target(&self, bytes: u64, snapshot_index: u64) -> Option<u64> {
-        let cache = locked(&self.cache);
+        let cache = self.cache.lock();
         let mut surplus = cache.bytes.saturating_sub(usize::try_from(bytes).unwrap_or(usize::MAX));
         let mut last = None;
         for entry in cache.entries.iter().take_while(|entry| entry.log_id.index <= snapshot_index) {
@@ -244,12 +244,12 @@ impl LogReader {
     /// Returns the last log ID, even if that entry has been purged.
     #[must_use]
     pub fn last_log_id(&self) -> Option<LogId> {
-        locked(&self.cache).last()
+        self.cache.lock().last()
     }
 
     /// Returns true if there is a membership entry after `index`.
     pub(crate) fn has_membership_after(&self, index: u64) -> bool {
-        let cache = locked(&self.cache);
+        let cache = self.cache.lock();
         let mut later = cache.range(index.saturating_add(1), u64::MAX);
         later.any(|entry| matches!(entry.payload, EntryPayload::Membership(_)))
     }
@@ -277,14 +277,14 @@ impl RaftLogReader<TypeConfig> for LogReader {
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
-        Ok(locked(&self.cache).vote)
+        Ok(self.cache.lock().vote)
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         if start >= end {
             return Ok(Vec::new());
         }
-        let cache = locked(&self.cache);
+        let cache = self.cache.lock();
         let mut budget = MAX_READ_BYTES;
         let mut found: Vec<Entry> = Vec::new();
         for entry in cache.range(start, end) {
@@ -316,7 +316,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     type LogReader = LogReader;
 
     async fn get_log_state(&mut self) -> io::Result<LogState<TypeConfig>> {
-        let cache = locked(&self.reader.cache);
+        let cache = self.reader.cache.lock();
         Ok(LogState { last_purged_log_id: cache.purged, last_log_id: cache.last() })
     }
 
@@ -328,7 +328,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         let (done, saved) = completion_channel();
         self.wal.save_vote(uncommit_own_vote(self.reader.node, vote_record(vote)), done);
         wait(saved).await.map_err(io::Error::other)?;
-        locked(&self.reader.cache).vote = Some(*vote);
+        self.reader.cache.lock().vote = Some(*vote);
         Ok(())
     }
 
@@ -352,7 +352,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         let permit = self.append_permits.clone().acquire_owned().await.map_err(io::Error::other)?;
         let mut records = Vec::new();
         {
-            let mut cache = locked(&self.reader.cache);
+            let mut cache = self.reader.cache.lock();
             for entry in entries {
                 records.push(entry_record(&entry).map_err(io::Error::other)?);
                 cache.push(entry).map_err(io::Error::other)?;
@@ -373,7 +373,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     async fn truncate_after(&mut self, keep: Option<LogId>) -> io::Result<()> {
         let from = keep.next_index();
         let last = {
-            let mut cache = locked(&self.reader.cache);
+            let mut cache = self.reader.cache.lock();
             if let Some(purged) = cache.purged.filter(|purged| from <= purged.index) {
                 return Err(io::Error::other(LogStoreError::TruncatePurged {
                     from,
@@ -392,7 +392,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn purge(&mut self, log_id: LogId) -> io::Result<()> {
         {
-            let mut cache = locked(&self.reader.cache);
+            let mut cache = self.reader.cache.lock();
             if cache.purged.is_some_and(|purged| purged.index >= log_id.index) {
                 return Ok(());
             }

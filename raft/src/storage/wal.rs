@@ -6,18 +6,18 @@
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{SyncSender, sync_channel};
-use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::{fmt, io};
 
+use parking_lot::Mutex;
 use thiserror::Error;
 
 use self::high_water_mark::{HighWaterMark, HighWaterMarkFile};
 use self::segment::{ActiveSegment, SegmentHeader};
 use self::writer::{Request, Writer, WriterState};
-use crate::concurrency::mutex::locked;
 use crate::diagnostics::histogram::Latency;
 use crate::format::ids::{ClusterId, NodeId, check_owner};
 use crate::storage::disk::io_error;
@@ -129,7 +129,7 @@ struct Shared {
 
 impl Shared {
     fn committed(&self) -> Option<LogPosition> {
-        *locked(&self.committed)
+        *self.committed.lock()
     }
 }
 
@@ -192,7 +192,7 @@ impl Wal {
         };
         sync_dir(&config.dir).map_err(io_error("sync", &config.dir))?;
         let shared = Arc::new(Shared::default());
-        *locked(&shared.committed) = position.committed;
+        *shared.committed.lock() = position.committed;
         let (requests, receiver) = sync_channel(QUEUE_CAPACITY);
         let writer = Writer {
             config,
@@ -233,7 +233,7 @@ impl Wal {
 
     /// Sets the committed position. It is persisted with the next write.
     pub fn set_committed(&self, position: LogPosition) {
-        *locked(&self.shared.committed) = Some(position);
+        *self.shared.committed.lock() = Some(position);
     }
 
     #[must_use]

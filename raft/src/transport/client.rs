@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures::TryFutureExt as _;
 use hyper_util::rt::TokioIo;
 use openraft::raft::{AppendEntriesRequest, VoteRequest, VoteResponse};
+use parking_lot::Mutex;
 use tessera_core::secret::SecretText;
 use tokio::sync::watch;
 use tonic::transport::{Channel, Endpoint};
@@ -18,7 +19,6 @@ use super::dialer::{Dialer, Route};
 use super::pipeline::SentRequest;
 use super::rollbacks::Rollbacks;
 use super::{CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, protobuf, required};
-use crate::concurrency::mutex::locked;
 use crate::config::StoreConfig;
 use crate::format::format_level::VERSION;
 use crate::format::type_config::{ClusterId, LogId, Member, NodeId, TypeConfig};
@@ -161,7 +161,7 @@ impl Peers {
         if status.code() != Code::FailedPrecondition {
             return;
         }
-        let mut rejections = locked(&self.last_rejections);
+        let mut rejections = self.last_rejections.lock();
         if rejections.get(&target).is_none_or(|known| known != status.message()) {
             tracing::error!(node = target, reason = status.message(), "a peer rejected this node");
             rejections.insert(target, status.message().to_owned());
@@ -170,7 +170,7 @@ impl Peers {
 
     /// Returns the channels to a peer, which connect lazily. Must be called on the Raft runtime.
     pub(super) fn channels(&self, target: NodeId, address: &str) -> Result<PeerChannels, Status> {
-        let mut channels = locked(&self.channels);
+        let mut channels = self.channels.lock();
         if let Some((known, peer)) = channels.get(&target)
             && known == address
         {

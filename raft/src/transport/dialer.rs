@@ -5,13 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use hyper_util::client::legacy::connect::HttpConnector;
+use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::client::TlsStream;
@@ -20,7 +21,6 @@ use tower::{BoxError, ServiceExt as _};
 
 use super::tls::PeerTls;
 use super::{CONNECT_TIMEOUT, member_name, node_name};
-use crate::concurrency::mutex::locked;
 use crate::config::StoreConfig;
 use crate::format::type_config::NodeId;
 use crate::replica::readiness::Health;
@@ -65,14 +65,14 @@ impl Dialer {
     }
 
     pub(crate) fn record_advertised(&self, node: NodeId, address: String) {
-        locked(&self.advertised).insert(node, address);
+        self.advertised.lock().insert(node, address);
     }
 
     /// A peer that has moved does not call from its old address again, but a clone and its original take turns.
     pub(crate) fn record_caller(&self, node: NodeId, ip: IpAddr) {
-        let last = locked(&self.last_ips).insert(node, ip);
+        let last = self.last_ips.lock().insert(node, ip);
         let Some(last) = last.filter(|last| *last != ip && last.is_ipv4() == ip.is_ipv4()) else { return };
-        let mut all = locked(&self.earlier_ips);
+        let mut all = self.earlier_ips.lock();
         let (earlier, returned_at) = all.entry(node).or_insert((last, None));
         if std::mem::replace(earlier, last) == ip
             && returned_at.replace(Instant::now()).is_none_or(|at| at.elapsed() > CLONE_MEMORY)
@@ -82,8 +82,9 @@ impl Dialer {
     }
 
     fn fallback_ip(&self, node: NodeId) -> Option<IpAddr> {
-        let returned_at = locked(&self.earlier_ips).get(&node).and_then(|(_, at)| *at);
-        locked(&self.last_ips)
+        let returned_at = self.earlier_ips.lock().get(&node).and_then(|(_, at)| *at);
+        self.last_ips
+            .lock()
             .get(&node)
             .copied()
             .filter(|_| returned_at.is_none_or(|at| at.elapsed() > CLONE_MEMORY))
@@ -120,7 +121,7 @@ impl Dialer {
     /// Returns an address other than `stored` at which `node` answers.
     async fn search(&self, node: NodeId, stored: &str) -> Option<String> {
         let mut candidates = self.seeds.clone();
-        candidates.extend(locked(&self.advertised).get(&node).cloned());
+        candidates.extend(self.advertised.lock().get(&node).cloned());
         // Members may have swapped their addresses.
         candidates.extend(self.health.member_addresses());
         candidates.retain(|address| address != stored && *address != self.own_address);
@@ -153,11 +154,11 @@ impl Route {
 
     /// A failure starts a search for the next attempt. It runs in the background, so a dead peer still fails quickly.
     pub(super) async fn connect(self: Arc<Self>) -> Result<TlsStream<TcpStream>, BoxError> {
-        let address = locked(&self.found).clone().unwrap_or_else(|| self.stored.clone());
+        let address = self.found.lock().clone().unwrap_or_else(|| self.stored.clone());
         let last_ip = self.target.and_then(|node| self.dialer.fallback_ip(node));
         let result = self.dialer.connect(self.target, &address, last_ip).await;
         if let (Err(_), Some(node)) = (&result, self.target) {
-            locked(&self.found).take_if(|found| *found == address);
+            self.found.lock().take_if(|found| *found == address);
             tokio::spawn(self.search(node));
         }
         result
@@ -167,7 +168,7 @@ impl Route {
         let Ok(_guard) = self.search_lock.try_lock() else { return };
         if let Some(address) = self.dialer.search(node, &self.stored).await {
             tracing::info!(node, address, stored = self.stored, "found a peer at another address");
-            *locked(&self.found) = Some(address);
+            *self.found.lock() = Some(address);
         }
         sleep(SEARCH_INTERVAL).await;
     }

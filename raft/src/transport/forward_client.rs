@@ -4,13 +4,14 @@
 //! message. If the stream breaks or the leader changes, all pending requests resolve to `Unknown`.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use futures::stream;
+use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -18,7 +19,6 @@ use tonic::{Status, Streaming};
 
 use super::client::Peers;
 use crate::concurrency::coalescing_queue::{PushError, Writer, queue};
-use crate::concurrency::mutex::locked;
 use crate::format::codec;
 use crate::format::type_config::{Member, NodeId};
 use crate::proto;
@@ -56,7 +56,7 @@ impl LeaderLink {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let (sender, receiver) = oneshot::channel();
         {
-            let mut pending = locked(&self.pending);
+            let mut pending = self.pending.lock();
             let Some(pending) = pending.as_mut() else { return NOT_LEADER };
             // Remove cancelled requests. If the leader never replies, they would stay until the stream closes.
             while pending.first_key_value().is_some_and(|(_, oldest)| oldest.is_closed()) {
@@ -75,16 +75,16 @@ impl LeaderLink {
     }
 
     fn take_reply_sender(&self, id: u64) -> Option<oneshot::Sender<Reply>> {
-        locked(&self.pending).as_mut()?.remove(&id)
+        self.pending.lock().as_mut()?.remove(&id)
     }
 
     /// Closes the stream. Dropping the senders resolves all pending requests to `Unknown`.
     fn close(&self) {
-        drop(locked(&self.pending).take());
+        drop(self.pending.lock().take());
     }
 
     fn is_closed(&self) -> bool {
-        locked(&self.pending).is_none()
+        self.pending.lock().is_none()
     }
 
     async fn read_replies(self: Arc<Self>, mut replies: Streaming<proto::ForwardReplies>) {
@@ -239,6 +239,6 @@ mod tests {
         for _ in 0..3 {
             assert!(timeout(Duration::ZERO, link.request(Request::Clock(true))).await.is_err());
         }
-        assert_eq!(locked(&link.pending).as_ref().map(PendingReplies::len), Some(1));
+        assert_eq!(link.pending.lock().as_ref().map(PendingReplies::len), Some(1));
     }
 }

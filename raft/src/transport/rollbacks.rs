@@ -1,12 +1,11 @@
 //! Reports followers that have lost entries which they acknowledged, for example after a VM snapshot was restored.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::concurrency::mutex::locked;
 use crate::format::type_config::{LogId, NodeId};
 
 /// How long a rollback stays in the cluster status.
@@ -19,7 +18,7 @@ pub(crate) struct Rollbacks(Mutex<BTreeMap<NodeId, Instant>>);
 
 impl Rollbacks {
     pub(super) fn record(&self, node: NodeId, acknowledged: LogId) {
-        if locked(&self.0).insert(node, Instant::now()).is_some_and(|at| at.elapsed() < SAME_ROLLBACK) {
+        if self.0.lock().insert(node, Instant::now()).is_some_and(|at| at.elapsed() < SAME_ROLLBACK) {
             return;
         }
         tracing::error!(
@@ -31,7 +30,7 @@ impl Rollbacks {
     }
 
     pub(crate) fn recent(&self) -> Vec<NodeId> {
-        let mut seen = locked(&self.0);
+        let mut seen = self.0.lock();
         seen.retain(|_, at| at.elapsed() < REPORT_FOR);
         seen.keys().copied().collect()
     }

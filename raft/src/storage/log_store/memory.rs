@@ -16,13 +16,13 @@ impl MemoryLog {
 
     /// Returns the log as [`LogStore::open`] would find it after a crash.
     pub(crate) fn reopened(&self) -> Self {
-        let vote = &mut locked(&self.reader.cache).vote;
+        let vote = &mut self.reader.cache.lock().vote;
         *vote = vote.map(|vote| vote_from_record(uncommit_own_vote(self.reader.node, vote_record(&vote))));
         self.clone()
     }
 
     pub(crate) fn committed(&self) -> Option<LogId> {
-        *locked(&self.committed)
+        *self.committed.lock()
     }
 
     /// Returns the membership entries, oldest first.
@@ -31,7 +31,7 @@ impl MemoryLog {
             EntryPayload::Membership(members) => Some((entry.log_id, members.clone())),
             EntryPayload::Blank | EntryPayload::Normal(_) => None,
         };
-        locked(&self.reader.cache).entries.iter().filter_map(membership).collect()
+        self.reader.cache.lock().entries.iter().filter_map(membership).collect()
     }
 }
 
@@ -47,12 +47,12 @@ impl RaftLogStorage<TypeConfig> for MemoryLog {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
-        locked(&self.reader.cache).vote = Some(*vote);
+        self.reader.cache.lock().vote = Some(*vote);
         Ok(())
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
-        *locked(&self.committed) = committed;
+        *self.committed.lock() = committed;
         Ok(())
     }
 
@@ -65,7 +65,7 @@ impl RaftLogStorage<TypeConfig> for MemoryLog {
         I: IntoIterator<Item = Entry> + OptionalSend,
     {
         for entry in entries {
-            locked(&self.reader.cache).push(entry).unwrap();
+            self.reader.cache.lock().push(entry).unwrap();
         }
         self.reader.synced_below.send_replace(self.reader.last_log_id().next_index());
         callback.io_completed(Ok(()));
@@ -77,7 +77,7 @@ impl RaftLogStorage<TypeConfig> for MemoryLog {
             self.committed().is_none_or(|id| id.index < keep.next_index()),
             "truncated a committed entry"
         );
-        locked(&self.reader.cache).truncate(keep.next_index());
+        self.reader.cache.lock().truncate(keep.next_index());
         Ok(())
     }
 

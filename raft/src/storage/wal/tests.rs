@@ -206,10 +206,10 @@ fn queued_writes_share_one_sync() {
     let dir = tempfile::tempdir().unwrap();
     let (block, blocked) = (Mutex::new(None), channel());
     let (release, released) = channel::<()>();
-    *block.lock().unwrap() = Some((blocked.0, released));
+    *block.lock() = Some((blocked.0, released));
     // The first sync waits until the test has queued the remaining writes.
     let hook = SyncHook(Arc::new(move || {
-        if let Some((entered, released)) = block.lock().unwrap().take() {
+        if let Some((entered, released)) = block.lock().take() {
             entered.send(()).unwrap();
             released.recv().unwrap();
         }

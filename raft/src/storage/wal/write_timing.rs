@@ -1,11 +1,9 @@
 //! Tracks the timing of log writes, so that election and readiness timeouts can adapt to slow disks.
 
-use std::sync::Mutex;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
-
-use crate::concurrency::mutex::locked;
 
 /// A new leader writes three times before contacting its followers: its vote, the committed vote and its first entry.
 const WRITES_PER_ELECTION: u32 = 3;
@@ -26,21 +24,21 @@ impl DiskActivity {
     /// Runs `write` and records its timing.
     pub(super) fn track<T>(&self, write: impl FnOnce() -> T) -> T {
         let started = Instant::now();
-        locked(&self.0).running_since = Some(started);
+        self.0.lock().running_since = Some(started);
         let result = write();
         let ended = Instant::now();
-        *locked(&self.0) =
+        *self.0.lock() =
             WriteTiming { running_since: None, last_ended: Some(ended), last_duration: ended - started };
         result
     }
 
     /// Returns how long the current write has been running, or zero if idle.
     pub(crate) fn current_write_duration(&self) -> Duration {
-        locked(&self.0).running_since.map_or(Duration::ZERO, |since| since.elapsed())
+        self.0.lock().running_since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     pub(crate) fn last_write_duration(&self) -> Duration {
-        locked(&self.0).last_duration
+        self.0.lock().last_duration
     }
 
     /// Returns the extra timeout to allow for disk latency, assuming that peers' disks are as slow as the local one.
@@ -51,7 +49,7 @@ impl DiskActivity {
     /// Estimates when the leader or candidate that triggered this node's last log write will have finished its own
     /// writes.
     pub(crate) fn busy_until(&self) -> Option<Instant> {
-        let writes = *locked(&self.0);
+        let writes = *self.0.lock();
         match writes.running_since {
             Some(_) => Some(Instant::now() + Duration::from_millis(1)),
             None => writes.last_ended.map(|ended| ended + latency_allowance(writes.last_duration)),

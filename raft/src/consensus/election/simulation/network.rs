@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::OptionalSend;
@@ -11,10 +11,10 @@ use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, VoteRequest, VoteResponse,
 };
+use parking_lot::Mutex;
 use tokio::time::sleep;
 use tonic::Status;
 
-use crate::concurrency::mutex::locked;
 use crate::config::Timing;
 use crate::consensus::election::{ElectionTimers, handle_vote, would_vote};
 use crate::format::type_config::{LogId, Member, NodeId, TypeConfig, Vote};
@@ -55,47 +55,47 @@ impl Network {
 
     /// Returns a random duration, using a linear congruential generator with Knuth's constants.
     pub(super) fn random_delay(&self, range: Range<u64>) -> Duration {
-        let mut state = locked(&self.random);
+        let mut state = self.random.lock();
         *state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         Duration::from_millis(range.start + (*state >> 32) % (range.end - range.start))
     }
 
     pub(super) fn attach(&self, id: NodeId, node: RunningNode) {
-        locked(&self.nodes).insert(id, node);
+        self.nodes.lock().insert(id, node);
     }
 
     pub(super) fn detach(&self, id: NodeId) -> Option<RunningNode> {
-        locked(&self.nodes).remove(&id)
+        self.nodes.lock().remove(&id)
     }
 
     pub(super) fn running_node(&self, id: NodeId) -> Option<RunningNode> {
-        locked(&self.nodes).get(&id).cloned()
+        self.nodes.lock().get(&id).cloned()
     }
 
     pub(super) fn cut_link(&self, from: NodeId, to: NodeId) {
-        locked(&self.cut_links).insert((from, to));
+        self.cut_links.lock().insert((from, to));
     }
 
     /// Cuts the links in both directions between the nodes in `group` and the other nodes in `all`.
     pub(super) fn partition(&self, group: &BTreeSet<NodeId>, all: &[NodeId]) {
         for other in all.iter().filter(|id| !group.contains(id)) {
-            locked(&self.cut_links).extend(group.iter().flat_map(|one| [(*one, *other), (*other, *one)]));
+            self.cut_links.lock().extend(group.iter().flat_map(|one| [(*one, *other), (*other, *one)]));
         }
     }
 
     pub(super) fn add_latency(&self, one_way: Duration) {
-        *locked(&self.latency) += one_way;
+        *self.latency.lock() += one_way;
     }
 
     pub(super) fn heal(&self) {
-        locked(&self.cut_links).clear();
+        self.cut_links.lock().clear();
     }
 
     /// Delivers one message and returns the receiving node.
     async fn deliver(&self, from: NodeId, to: NodeId) -> Result<RunningNode, Status> {
-        let latency = *locked(&self.latency);
+        let latency = *self.latency.lock();
         sleep(latency + self.random_delay(DELAY_MS)).await;
-        let link_is_up = !locked(&self.cut_links).contains(&(from, to)) && self.running_node(from).is_some();
+        let link_is_up = !self.cut_links.lock().contains(&(from, to)) && self.running_node(from).is_some();
         self.running_node(to).filter(|_| link_is_up).ok_or_else(|| Status::unavailable("message dropped"))
     }
 }

@@ -1,7 +1,0 @@
-//! Mutex locking that ignores poisoning. Use it only for data that a panic cannot leave inconsistent.
-
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
-pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
