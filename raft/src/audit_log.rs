@@ -7,6 +7,7 @@
 //! Retention removes rows up to the *anchor*, the number and hash of the last removed row. The anchor is replicated, so
 //! every node removes the same rows and can still verify the rest.
 
+use std::io;
 use std::ops::RangeInclusive;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -15,7 +16,6 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
-use std::{fmt, io};
 
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
@@ -74,20 +74,15 @@ const CONTIGUOUS_KEY: &[u8] = b"complete";
 const ANCHOR_KEY: &[u8] = b"anchor";
 
 /// A row with its position in the hash chain. Rows are numbered from 1.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, derive_more::Debug)]
+// Audit data must stay out of the application log.
+#[debug("history row {number} ({} bytes)", bytes.len())]
 pub struct ChainedRow {
     pub number: u64,
     /// The encoded row.
     pub bytes: Vec<u8>,
     /// The result of [`next_chain_hash`] for the previous hash and this row.
     pub hash: ChainHash,
-}
-
-impl fmt::Debug for ChainedRow {
-    /// Omits the row contents, to keep audit data out of the application log.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "history row {} ({} bytes)", self.number, self.bytes.len())
-    }
 }
 
 impl ChainedRow {

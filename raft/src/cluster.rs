@@ -11,7 +11,6 @@ mod open;
 pub(crate) mod status;
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -63,17 +62,12 @@ const BARRIER_RETRY_DELAY: Duration = Duration::from_millis(50);
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Handle to a node's replicated store. Cheap to clone.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("Store({})", inner.node)]
 pub struct Store {
     inner: Arc<NodeContext>,
     /// Declared last, so that the tasks are stopped after the handle has released the context.
     runtime: Arc<RaftRuntime>,
-}
-
-impl fmt::Debug for Store {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Store").field("node", &self.inner.node).finish_non_exhaustive()
-    }
 }
 
 /// The Raft runtime. Shuts down in the background on drop, because it may be dropped inside another runtime, where

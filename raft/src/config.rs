@@ -1,7 +1,6 @@
 //! Store configuration.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -144,19 +143,14 @@ pub struct InvalidConfig {
 }
 
 /// Certificates for mutual TLS between nodes, as PEM.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("NodeTls")]
 pub struct NodeTls {
     /// The cluster CA. It must sign only this cluster's node certificates.
     pub ca_pem: Vec<u8>,
     /// This node's certificate, with the DNS name `node-<id>.<cluster id>.tessera`.
     pub cert_pem: Vec<u8>,
     pub key_pem: Vec<u8>,
-}
-
-impl fmt::Debug for NodeTls {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("NodeTls")
-    }
 }
 
 /// Heartbeat and election timing.

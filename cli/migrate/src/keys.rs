@@ -1,7 +1,6 @@
 //! The old server's key file and its AES-256-CBC encryption.
 
 use std::cell::Cell;
-use std::fmt;
 use std::path::Path;
 
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
@@ -17,13 +16,9 @@ const KEY_BYTES: usize = 32;
 const FILE_BYTES: usize = 3 * KEY_BYTES;
 
 /// The contents of `encKey` or `enckey`.
+#[derive(derive_more::Debug)]
+#[debug("KeyFile")]
 pub struct KeyFile(Zeroizing<Vec<u8>>);
-
-impl fmt::Debug for KeyFile {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("KeyFile")
-    }
-}
 
 impl KeyFile {
     pub fn read(path: &Path) -> Result<Self, MigrationError> {

@@ -1,7 +1,6 @@
 //! The policies to write, validated in the same way as on the server.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::sync::Arc;
 
 use tessera_core::decide::system::self_enrollment::PORTAL_POLICY;
@@ -18,20 +17,15 @@ use crate::report::{Direction, Entry, Kind, Logins, Report};
 /// Actions that let a user without a token log in or obtain a token, using only a password or no credentials at all.
 const TOKENLESS_ACTIONS: [&str; 4] = ["passthru", "passOnNoToken", "mfa_passOnNoToken", "autoenrollment"];
 
-#[derive(Default)]
+#[derive(Default, derive_more::Debug)]
+// Actions can contain RADIUS secrets.
+#[debug("Policies({})", list.len())]
 pub struct Policies {
     /// Each policy with the name of its report entry.
     list: Vec<(String, Policy)>,
     /// The scopes in which the old server restricts administrators. They must be restricted in Tessera too, even if
     /// all their policies are left out.
     pub(crate) restricted_scopes: BTreeSet<Scope>,
-}
-
-// Implemented by hand, because actions can contain RADIUS secrets.
-impl fmt::Debug for Policies {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.iter().map(|policy| &policy.name)).finish()
-    }
 }
 
 impl Policies {

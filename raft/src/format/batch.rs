@@ -152,7 +152,8 @@ impl Batch {
 /// An encoded batch of commands.
 ///
 /// The leader encodes it once. The log cache, write-ahead log, transport and state machine share the same bytes.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
+#[debug("Payload({} bytes)", _0.len())]
 pub struct Payload(pub Bytes);
 
 impl Payload {
@@ -187,11 +188,5 @@ impl Payload {
 impl fmt::Display for Payload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(self, f)
-    }
-}
-
-impl fmt::Debug for Payload {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Payload({} bytes)", self.0.len())
     }
 }

@@ -211,6 +211,8 @@ impl Writer<'_> {
 }
 
 /// Reads an archive record by record.
+#[derive(derive_more::Debug)]
+#[debug("ArchiveReader({header:?})")]
 pub struct ArchiveReader<R> {
     input: R,
     header: ArchiveHeader,
@@ -220,12 +222,6 @@ pub struct ArchiveReader<R> {
     blocks: u64,
     total: u64,
     reached_end: bool,
-}
-
-impl<R> std::fmt::Debug for ArchiveReader<R> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ArchiveReader").field("header", &self.header).finish_non_exhaustive()
-    }
 }
 
 impl<R: Read> ArchiveReader<R> {

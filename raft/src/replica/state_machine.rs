@@ -98,6 +98,8 @@ impl PublishedState {
 }
 
 /// Implements openraft's `RaftStateMachine`.
+#[derive(derive_more::Debug)]
+#[debug("StateMachine({last_applied:?})")]
 pub struct StateMachine {
     state: State,
     last_applied: Option<LogId>,
@@ -106,12 +108,6 @@ pub struct StateMachine {
     snapshots: SnapshotDir,
     row_sink: RowSink,
     supported_level: u32,
-}
-
-impl std::fmt::Debug for StateMachine {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("StateMachine").field("last_applied", &self.last_applied).finish_non_exhaustive()
-    }
 }
 
 impl StateMachine {

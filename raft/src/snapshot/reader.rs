@@ -13,6 +13,8 @@ use crate::format::ids::ClusterId;
 use crate::storage::disk::io_error;
 
 /// Reads a snapshot record by record.
+#[derive(derive_more::Debug)]
+#[debug("SnapshotReader({file:?})")]
 pub struct SnapshotReader {
     pub(super) file: SnapshotFile,
     input: BufReader<File>,
@@ -26,12 +28,6 @@ pub struct SnapshotReader {
     block: Vec<u8>,
     block_offset: usize,
     decompressor: zstd::bulk::Decompressor<'static>,
-}
-
-impl std::fmt::Debug for SnapshotReader {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("SnapshotReader").field("file", &self.file).finish_non_exhaustive()
-    }
 }
 
 impl SnapshotReader {

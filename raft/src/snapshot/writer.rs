@@ -14,6 +14,8 @@ use crate::storage::disk::io_error;
 const SYNC_INTERVAL_BYTES: usize = 8 * 1024 * 1024;
 
 /// Writes a snapshot record by record.
+#[derive(derive_more::Debug)]
+#[debug("SnapshotWriter({temp_file:?})")]
 pub struct SnapshotWriter {
     dir: SnapshotDir,
     header: SnapshotHeader,
@@ -28,12 +30,6 @@ pub struct SnapshotWriter {
     unsynced_bytes: usize,
     counter: SectionCounts,
     crcs: crc32fast::Hasher,
-}
-
-impl std::fmt::Debug for SnapshotWriter {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("SnapshotWriter").field("temporary", &self.temp_file).finish_non_exhaustive()
-    }
 }
 
 impl SnapshotDir {

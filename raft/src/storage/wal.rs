@@ -5,12 +5,12 @@
 //! This module is independent of openraft; `log_store.rs` is the adapter.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread::JoinHandle;
-use std::{fmt, io};
 
 use parking_lot::Mutex;
 use thiserror::Error;
@@ -58,14 +58,9 @@ impl From<WalFailure> for io::Error {
 }
 
 /// Called before each sync, so that tests can inject delays or failures.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("SyncHook")]
 pub struct SyncHook(pub Arc<dyn Fn() -> io::Result<()> + Send + Sync>);
-
-impl fmt::Debug for SyncHook {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("SyncHook")
-    }
-}
 
 #[derive(Clone, Debug)]
 pub struct WalConfig {

@@ -8,8 +8,6 @@
 //! write. Recovery uses both to classify a bad record. If all following records belong to the same write, that write
 //! was torn. If a later write follows, the bad record had already been synced, so the log is corrupt.
 
-use std::fmt;
-
 use bytes::{Buf as _, BufMut as _, Bytes};
 use thiserror::Error;
 
@@ -41,20 +39,14 @@ pub enum EntryKind {
     Membership,
 }
 
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, derive_more::Debug)]
+// The body contains user data and may be large.
+#[debug("{kind:?} {}-{}-{} ({} bytes)", position.term, position.node, position.index, body.len())]
 pub struct EntryRecord {
     pub position: LogPosition,
     pub kind: EntryKind,
     /// Shared with the log cache and the transport.
     pub body: Bytes,
-}
-
-impl fmt::Debug for EntryRecord {
-    /// Omits the body, which contains user data and may be large.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let LogPosition { term, node, index } = self.position;
-        write!(f, "{:?} {term}-{node}-{index} ({} bytes)", self.kind, self.body.len())
-    }
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
