@@ -232,9 +232,6 @@ fn has_server(resolver: &ResolverRef) -> bool {
 }
 
 fn outage(resolver: &ResolverRef) -> ResolverError {
-    ResolverError::Unavailable {
-        resolver: resolver.spec.resolver().to_string(),
-        cause: FailureCause::NoResponse,
-        source: Arc::new(ResolverFailure::no_response("the server is not responding")),
-    }
+    let failure = ResolverFailure::no_response("the server is not responding");
+    ResolverError::unavailable(resolver.spec.resolver().as_str(), FailureCause::NoResponse, failure)
 }

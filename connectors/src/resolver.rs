@@ -23,7 +23,7 @@
 //! 2. Append its `ResolverKind` in `core/src/record/configuration.rs`. Add its class name to
 //!    `core/src/resolver/resolver_name.rs`, and its parameters to `core/src/decide/users/resolver/parameters.rs`.
 //! 3. Add its fields to `core/src/configuration/fields/resolver.rs`, from which the CLI's prompts and the web forms are
-//!    built. Each new field needs a German label in `api/web/src/admin/field_translations.rs`.
+//!    built.
 //! 4. Open it in `connectors.rs`.
 //! 5. Add it to the contract's tests, with a private instance of the real server (`ServerProcess`, `free_ports`).
 
@@ -105,6 +105,14 @@ impl ResolverError {
     pub const fn failure_cause(&self) -> &FailureCause {
         let (Self::Unavailable { cause, .. } | Self::Misconfigured { cause, .. }) = self;
         cause
+    }
+
+    pub(crate) fn unavailable(
+        resolver: &str,
+        cause: FailureCause,
+        source: impl Error + Send + Sync + 'static,
+    ) -> Self {
+        Self::Unavailable { resolver: resolver.to_owned(), cause, source: Arc::new(source) }
     }
 
     /// The resolver has answered, but with data that breaks the contract.

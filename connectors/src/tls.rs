@@ -4,12 +4,12 @@ use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{WantsClientCert, WebPkiServerVerifier};
 use rustls::crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::{ClientConfig, ConfigBuilder, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 /// A connection with or without TLS.
@@ -55,28 +55,26 @@ pub(crate) fn client_config_with_identity(
     let provider = crypto_provider();
     let builder =
         ClientConfig::builder_with_provider(Arc::clone(&provider)).with_safe_default_protocol_versions()?;
-    let roots = match trust {
-        Trust::System => system_roots(),
-        Trust::Public => with_public_roots(system_roots()),
-        Trust::CustomCaOnly(pem) => custom_roots(pem)?,
-        Trust::Any => {
+    let builder = match roots(trust)? {
+        Some(roots) => builder.with_root_certificates(roots),
+        None => {
             let verifier = Arc::new(CustomVerifier(provider, CertificateCheck::AcceptAny));
-            return with_identity(builder.dangerous().with_custom_certificate_verifier(verifier), identity);
+            builder.dangerous().with_custom_certificate_verifier(verifier)
         }
     };
-    with_identity(builder.with_root_certificates(roots), identity)
+    let Some(pem) = identity else { return Ok(builder.with_no_client_auth()) };
+    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+    let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or(TrustError::InvalidClientCertificate)?;
+    let key =
+        PrivateKeyDer::from_pem_slice(pem.as_bytes()).map_err(|_| TrustError::InvalidClientCertificate)?;
+    Ok(builder.with_client_auth_cert(chain, key)?)
 }
 
 /// Like [`client_config`], but verifies the certificate against `address` instead of the server name.
 pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<ClientConfig, TrustError> {
     let mut config = client_config(trust)?;
     config.enable_sni = false;
-    let roots = match trust {
-        Trust::System => system_roots(),
-        Trust::Public => with_public_roots(system_roots()),
-        Trust::CustomCaOnly(pem) => custom_roots(pem)?,
-        Trust::Any => return Ok(config),
-    };
+    let Some(roots) = roots(trust)? else { return Ok(config) };
     let provider = Arc::clone(config.crypto_provider());
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider));
     let check =
@@ -85,16 +83,14 @@ pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<Cli
     Ok(config)
 }
 
-fn with_identity(
-    builder: ConfigBuilder<ClientConfig, WantsClientCert>,
-    identity: Option<&str>,
-) -> Result<ClientConfig, TrustError> {
-    let Some(pem) = identity else { return Ok(builder.with_no_client_auth()) };
-    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
-    let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or(TrustError::InvalidClientCertificate)?;
-    let key =
-        PrivateKeyDer::from_pem_slice(pem.as_bytes()).map_err(|_| TrustError::InvalidClientCertificate)?;
-    Ok(builder.with_client_auth_cert(chain, key)?)
+/// Returns `None` if any certificate is accepted.
+fn roots(trust: Trust<'_>) -> Result<Option<RootCertStore>, TrustError> {
+    Ok(match trust {
+        Trust::System => Some(system_roots()),
+        Trust::Public => Some(with_public_roots(system_roots())),
+        Trust::CustomCaOnly(pem) => Some(custom_roots(pem)?),
+        Trust::Any => None,
+    })
 }
 
 fn system_roots() -> RootCertStore {

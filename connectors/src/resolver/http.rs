@@ -81,10 +81,9 @@ impl<D: Directory> HttpResolver<D> {
         let deadline = Instant::now() + timeout;
         let work = Box::pin(work(deadline));
         Box::pin(async move {
-            let Ok(result) = timeout_at(deadline, work).await else {
-                return Err(self.error(ResolverFailure::no_response("the request timed out")));
-            };
-            result.map_err(|failure| self.error(failure))
+            let timed_out = |_| Err(ResolverFailure::no_response("the request timed out"));
+            let result = timeout_at(deadline, work).await.unwrap_or_else(timed_out);
+            result.map_err(|failure| ResolverError::unavailable(&self.name, failure.cause.clone(), failure))
         })
     }
 
@@ -94,14 +93,6 @@ impl<D: Directory> HttpResolver<D> {
         F: Future<Output = Result<T>> + Send + 'a,
     {
         self.run(LOOKUP_TIMEOUT, work)
-    }
-
-    fn error(&self, failure: ResolverFailure) -> ResolverError {
-        ResolverError::Unavailable {
-            resolver: self.name.clone(),
-            cause: failure.cause.clone(),
-            source: Arc::new(failure),
-        }
     }
 
     async fn by_login(&self, login: &str, deadline: Instant) -> Result<Vec<User>> {

@@ -336,11 +336,8 @@ impl LdapResolver {
         &'a self,
         work: impl Future<Output = Result<T, DirectoryError>> + Send + 'a,
     ) -> ResolverFuture<'a, T> {
-        Box::pin(work.map_err(|error| ResolverError::Unavailable {
-            resolver: self.config().name.clone(),
-            cause: error.failure_cause(),
-            source: Arc::new(error),
-        }))
+        let name = &self.config().name;
+        Box::pin(work.map_err(|error| ResolverError::unavailable(name, error.failure_cause(), error)))
     }
 }
 

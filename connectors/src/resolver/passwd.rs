@@ -157,11 +157,8 @@ impl PasswdResolver {
         T: Send + 'static,
         F: FnOnce() -> T + Send + 'static,
     {
-        tokio::task::spawn_blocking(work).await.map_err(|error| ResolverError::Unavailable {
-            resolver: self.store.name.clone(),
-            cause: FailureCause::Other,
-            source: Arc::new(error),
-        })
+        let result = tokio::task::spawn_blocking(work).await;
+        result.map_err(|error| ResolverError::unavailable(&self.store.name, FailureCause::Other, error))
     }
 }
 

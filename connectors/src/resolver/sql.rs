@@ -188,11 +188,8 @@ impl SqlResolver {
         &'a self,
         work: impl Future<Output = Result<T, DatabaseError>> + Send + 'a,
     ) -> ResolverFuture<'a, T> {
-        Box::pin(work.map_err(|error| ResolverError::Unavailable {
-            resolver: self.database.config.name.clone(),
-            cause: error.failure_cause(),
-            source: Arc::new(error),
-        }))
+        let name = &self.database.config.name;
+        Box::pin(work.map_err(|error| ResolverError::unavailable(name, error.failure_cause(), error)))
     }
 }
 

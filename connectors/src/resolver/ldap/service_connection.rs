@@ -8,7 +8,7 @@
 //! no such answer, because a proxy or an empty replica accepts it too.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use ldap3::{Ldap, LdapResult, Scope};
@@ -48,7 +48,6 @@ pub(super) struct Servers {
     connector: Connector,
     failed: Arc<FailedServers>,
     service: Arc<Mutex<ServiceConnection>>,
-    next_connection_id: AtomicU64,
 }
 
 /// The state of the shared connection.
@@ -69,9 +68,8 @@ enum ServiceConnection {
 pub(super) struct Connection {
     pub(super) ldap: Ldap,
     uri: String,
+    /// Each connection has its own, which distinguishes it from earlier ones.
     endpoint: Arc<Endpoint>,
-    /// Distinguishes this connection from earlier ones.
-    id: u64,
     /// Only the first answer clears a failure, because users' binds may fail while searches work.
     has_answered: Arc<AtomicBool>,
     last_response: Arc<parking_lot::Mutex<tokio::time::Instant>>,
@@ -94,7 +92,7 @@ impl Servers {
         if !config.uses_tls() {
             tracing::warn!(resolver.name = %config.name, "user passwords are sent to the directory unencrypted");
         }
-        Ok(Self { config, connector, failed, service: Arc::default(), next_connection_id: AtomicU64::new(0) })
+        Ok(Self { config, connector, failed, service: Arc::default() })
     }
 
     /// Returns the shared connection, opening it if necessary.
@@ -216,14 +214,12 @@ impl Servers {
         for uri in uris {
             match self.connector.bind(uri, login, limit).await {
                 Ok(BoundConnection { ldap, result, endpoint }) if result.rc == 0 => {
-                    let number = self.next_connection_id.fetch_add(1, Ordering::Relaxed);
                     let last_response = Arc::new(parking_lot::Mutex::new(tokio::time::Instant::now()));
                     let (uri, endpoint) = ((*uri).to_owned(), Arc::new(endpoint));
                     return Ok(Connection {
                         ldap,
                         uri,
                         endpoint,
-                        id: number,
                         has_answered: Arc::default(),
                         last_response,
                     });
@@ -350,7 +346,8 @@ impl Servers {
     /// Discards the shared connection after it broke, or after a search that was sent at `unanswered_since` timed out.
     pub(super) async fn discard(&self, connection: &Connection, unanswered_since: Option<Instant>) {
         let mut slot = self.service.lock().await;
-        if matches!(&*slot, ServiceConnection::Open(current) if current.id == connection.id) {
+        if matches!(&*slot, ServiceConnection::Open(current) if Arc::ptr_eq(&current.endpoint, &connection.endpoint))
+        {
             *slot = ServiceConnection::None;
             if let Some(sent_at) = unanswered_since {
                 self.blame(connection, sent_at, "a search timed out");
@@ -389,8 +386,8 @@ mod tests {
         let first = connection().await;
         set_idle_time(&first, 50);
         let second = connection().await;
-        assert_eq!(second.id, first.id);
+        assert!(Arc::ptr_eq(&second.endpoint, &first.endpoint));
         set_idle_time(&second, 60);
-        assert_ne!(connection().await.id, first.id);
+        assert!(!Arc::ptr_eq(&connection().await.endpoint, &first.endpoint));
     }
 }

@@ -50,17 +50,6 @@ struct Domain {
 #[derive(Debug, Default)]
 pub(super) struct DomainCache(Mutex<Option<(Instant, Arc<[Domain]>)>>);
 
-impl DomainCache {
-    fn get(&self) -> Option<Arc<[Domain]>> {
-        let (read_at, domains) = self.0.lock().clone()?;
-        (read_at.elapsed() < NETBIOS_CACHE_TIME).then_some(domains)
-    }
-
-    fn set(&self, domains: Arc<[Domain]>) {
-        *self.0.lock() = Some((Instant::now(), domains));
-    }
-}
-
 impl LdapResolver {
     /// Returns the users with this Windows name. More than one result means that the Windows name or the user's login
     /// is ambiguous.
@@ -120,7 +109,8 @@ impl LdapResolver {
 
     /// Reads the NetBIOS names from the forest's configuration. They cannot be derived from the DNS names.
     async fn domains(&self, deadline: Instant) -> Result<Arc<[Domain]>, DirectoryError> {
-        if let Some(domains) = self.domain_cache.get() {
+        let cached = self.domain_cache.0.lock().clone();
+        if let Some((_, domains)) = cached.filter(|(read_at, _)| read_at.elapsed() < NETBIOS_CACHE_TIME) {
             return Ok(domains);
         }
         let query = self.query("", Scope::Base, ANY_ENTRY.to_owned()).select(&[CONFIGURATION_ATTR]);
@@ -140,7 +130,7 @@ impl LdapResolver {
                 "failed to read the domain's NetBIOS name; grant the service account read access to {base}"
             );
         }
-        self.domain_cache.set(Arc::clone(&domains));
+        *self.domain_cache.0.lock() = Some((Instant::now(), Arc::clone(&domains)));
         Ok(domains)
     }
 

@@ -11,15 +11,9 @@ pub(super) struct TextPattern {
 
 impl TextPattern {
     pub(super) fn parse(pattern: &str) -> Self {
-        let (pattern, open_start) = match pattern.strip_prefix('*') {
-            Some(rest) => (rest, true),
-            None => (pattern, false),
-        };
-        let (pattern, open_end) = match pattern.strip_suffix('*') {
-            Some(rest) => (rest, true),
-            None => (pattern, false),
-        };
-        Self { text: pattern.to_lowercase(), leading_wildcard: open_start, trailing_wildcard: open_end }
+        let rest = pattern.strip_prefix('*').unwrap_or(pattern);
+        let text = rest.strip_suffix('*').unwrap_or(rest).to_lowercase();
+        Self { text, leading_wildcard: pattern.starts_with('*'), trailing_wildcard: rest.ends_with('*') }
     }
 
     pub(super) fn matches(&self, value: &str) -> bool {
