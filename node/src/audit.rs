@@ -129,7 +129,8 @@ impl AuditLogReader {
         work: impl FnOnce(&Self) -> Result<T, AuditLogError> + Send + 'static,
     ) -> Result<T, SearchError> {
         let audit_log = self.clone();
-        let permit = self.node.search_permits().acquire_owned().await.map_err(|_| RunError::Unavailable)?;
+        let permits = self.node.inner.search_permits.clone();
+        let permit = permits.acquire_owned().await.map_err(|_| RunError::Unavailable)?;
         let read = spawn_blocking(move || {
             let _permit = permit;
             work(&audit_log)

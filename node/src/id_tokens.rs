@@ -94,7 +94,7 @@ impl Node {
     pub(crate) fn maintain_signing_keys(&self) -> BoxFuture<'static, Result<(), RunError>> {
         let node = self.clone();
         Box::pin(async move {
-            let guard = node.signing_key_lock().lock_owned().await;
+            let guard = node.inner.signing_key_lock.clone().lock_owned().await;
             // The task outlives a client that disconnects, or anyone could make the node generate keys without end.
             let task = tokio::spawn(async move {
                 let _guard = guard;

@@ -65,30 +65,30 @@ pub(crate) const MAX_BACKGROUND_EMAILS: usize = 2;
 #[derive(Clone, derive_more::Debug)]
 #[debug("Node({})", inner.config.node.id)]
 pub struct Node {
-    inner: Arc<Inner>,
+    pub(crate) inner: Arc<Inner>,
 }
 
-struct Inner {
+pub(crate) struct Inner {
     runner: Runner<Store, Connectors>,
     config: NodeConfig,
-    key_loader: KeyLoader,
+    pub(crate) key_loader: KeyLoader,
     certificates: Certificates,
     faults: Faults,
-    member_names: MemberNames,
+    pub(crate) member_names: MemberNames,
     fatal_error: watch::Sender<Option<Fatal>>,
     stopping: watch::Sender<bool>,
     leaving: watch::Sender<bool>,
     /// The administrator who asked this node to leave the cluster when it stops.
-    departure_requester: OnceLock<Caller>,
+    pub(crate) departure_requester: OnceLock<Caller>,
     tasks: Mutex<JoinSet<()>>,
     /// Allows only one backup at a time.
-    backup_permits: Arc<Semaphore>,
+    pub(crate) backup_permits: Arc<Semaphore>,
     /// Limits concurrent audit log searches.
-    search_permits: Arc<Semaphore>,
-    background_mail_permits: Semaphore,
+    pub(crate) search_permits: Arc<Semaphore>,
+    pub(crate) background_mail_permits: Semaphore,
     /// Held while signing keys are generated and stored.
-    signing_key_lock: Arc<tokio::sync::Mutex<()>>,
-    mail_pacer: MailPacer,
+    pub(crate) signing_key_lock: Arc<tokio::sync::Mutex<()>>,
+    pub(crate) mail_pacer: MailPacer,
     dropped_rows: DroppedRows,
 }
 
@@ -304,10 +304,6 @@ impl Node {
         &self.inner.runner.keys
     }
 
-    pub(crate) fn key_loader(&self) -> &KeyLoader {
-        &self.inner.key_loader
-    }
-
     #[must_use]
     pub fn certificates(&self) -> &Certificates {
         &self.inner.certificates
@@ -318,33 +314,9 @@ impl Node {
         &self.inner.faults
     }
 
-    pub(crate) fn member_names(&self) -> &MemberNames {
-        &self.inner.member_names
-    }
-
-    pub(crate) fn backup_permits(&self) -> Arc<Semaphore> {
-        self.inner.backup_permits.clone()
-    }
-
-    pub(crate) fn signing_key_lock(&self) -> Arc<tokio::sync::Mutex<()>> {
-        self.inner.signing_key_lock.clone()
-    }
-
-    pub(crate) fn mail_pacer(&self) -> &MailPacer {
-        &self.inner.mail_pacer
-    }
-
-    pub(crate) fn background_mail_permits(&self) -> &Semaphore {
-        &self.inner.background_mail_permits
-    }
-
     #[must_use]
     pub fn dropped_rows(&self) -> &DroppedRows {
         &self.inner.dropped_rows
-    }
-
-    pub(crate) fn search_permits(&self) -> Arc<Semaphore> {
-        self.inner.search_permits.clone()
     }
 
     #[must_use]
@@ -514,7 +486,7 @@ pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {
         api_url: config.http.url.clone(),
         zone: config.node.zone.clone(),
         timing: match cluster.timing {
-            TimingProfile::Lan => Timing { heartbeat_ms: 100, election_min_ms: 300, election_max_ms: 450 },
+            TimingProfile::Lan => Timing::default(),
             TimingProfile::Wan => Timing { heartbeat_ms: 250, election_min_ms: 800, election_max_ms: 1200 },
         },
         commit_timeout: cluster.commit_timeout,

@@ -12,9 +12,9 @@ use std::time::Duration;
 
 use tessera_core::decide::system::maintenance::TrimAuditLog;
 use tessera_core::decision::Refusal;
-use tessera_core::record::{Key, Record};
+use tessera_core::record::key;
 use tessera_core::settings::AuditRetention;
-use tessera_core::state::StateRead as _;
+use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tessera_raft::audit_log::RowReader;
 use tessera_raft::cluster::{AuditLogError, AuditLogHead, ChainError, DiskSpace};
@@ -116,10 +116,8 @@ async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError>
         return Ok(0);
     }
     let state = node.store().view();
-    let removed = match state.record(&Key::AuditAnchor).map(|slot| slot.record) {
-        Some(Record::AuditAnchor(anchor)) => Some((anchor.number, anchor.at)),
-        _ => None,
-    };
+    let removed =
+        <dyn StateRead>::stored(&*state, &key::AuditAnchor).map(|anchor| (anchor.number, anchor.at));
     node.store().wait_for_audit_log().await?;
     let (head, now, audit_log) = (state.audit_head().number, node.store().now(), node.store().audit_log());
     let find_last = move || last_row_to_remove(&audit_log, TrimLimits { retention, removed, head, now });

@@ -118,14 +118,14 @@ pub fn inspect(
 /// Checks that the given keys match the ones used to write the archive. A missing key is not an error here.
 fn check_keys(header: &ArchiveHeader, available: &CheckValues) -> Result<(), BackupError> {
     for key in &header.keys {
-        let check_value = available.get(&KeyId(key.id)).copied();
-        if check_value.is_some_and(|check_value| {
-            !key.check.is_empty() && check_value.as_slice() != key.check.as_slice()
-        }) {
+        if let Some(check_value) = available.get(&KeyId(key.id))
+            && !key.check.is_empty()
+            && check_value.as_slice() != key.check
+        {
             return Err(BackupError::WrongKeys(format!(
                 "key {} in the cluster key file does not match the backup: its check value is {}, expected {}",
                 key.id,
-                hex(check_value.as_ref().map_or(&[], <[u8; 8]>::as_slice)),
+                hex(check_value),
                 hex(&key.check)
             )));
         }

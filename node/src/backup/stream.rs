@@ -1,5 +1,6 @@
 //! The server side of a backup, which streams a consistent snapshot of the state in chunks.
 
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::time::Duration;
 
@@ -11,7 +12,8 @@ use tessera_core::secret::{KeyId, Keyring};
 use tessera_raft::cluster::State;
 use tessera_raft::recovery::backup_archive::{self, ArchiveKey};
 use tessera_texts::text;
-use tokio::sync::mpsc;
+use tokio::runtime::Handle;
+use tokio::sync::mpsc::{self, error::SendTimeoutError};
 use tokio::task::spawn_blocking;
 
 use crate::node::Node;
@@ -38,7 +40,7 @@ impl Node {
     /// Starts streaming a backup of the whole state, including everything committed before this call. Only one backup
     /// is streamed at a time.
     pub async fn backup(&self, caller: Caller) -> Result<BackupStream, StartBackupError> {
-        let Ok(permit) = self.backup_permits().try_acquire_owned() else {
+        let Ok(permit) = self.inner.backup_permits.clone().try_acquire_owned() else {
             let text = text!(error_backup_node_already_in);
             return Err(StartBackupError::Refused(Refusal::Conflict(text)));
         };
@@ -49,9 +51,7 @@ impl Node {
         let (sender, receiver) = mpsc::channel(BUFFERED_CHUNKS);
         drop(spawn_blocking(move || {
             let header = backup_archive::header(&state, &cluster, node, now, required_keys(&state, &keyring));
-            let mut chunks = ChunkWriter { sender, chunk: Vec::with_capacity(CHUNK_BYTES) };
-            let written = backup_archive::write(&state, &header, &mut chunks);
-            match &written {
+            match backup_archive::write(&state, &header, &mut ChunkWriter(sender)) {
                 Ok(()) => tracing::info!(revision = header.revision, records = header.records, "backup sent"),
                 Err(error) => tracing::warn!(error = %error, "failed to send the complete backup"),
             }
@@ -64,9 +64,7 @@ impl Node {
 /// Lists the cluster keys needed to decrypt `state`, including a check value for each key that this node has.
 pub(crate) fn required_keys(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
     let found = ClusterKeyUsage::scan(state);
-    let mut ids: Vec<KeyId> = found.sealed.keys().chain(found.pin_counts_by_key.keys()).copied().collect();
-    ids.sort_unstable();
-    ids.dedup();
+    let ids: BTreeSet<KeyId> = found.sealed.keys().chain(found.pin_counts_by_key.keys()).copied().collect();
     let key = |id: KeyId| ArchiveKey {
         id: id.0,
         check: keyring.check_value(id).map(|check| check.to_vec()).unwrap_or_default(),
@@ -76,36 +74,20 @@ pub(crate) fn required_keys(state: &State, keyring: &Keyring) -> Vec<ArchiveKey>
     ids.into_iter().map(key).collect()
 }
 
-/// Splits the output into chunks.
-struct ChunkWriter {
-    sender: mpsc::Sender<io::Result<Vec<u8>>>,
-    chunk: Vec<u8>,
-}
-
-impl ChunkWriter {
-    fn send(&mut self) -> io::Result<()> {
-        let chunk = std::mem::replace(&mut self.chunk, Vec::with_capacity(CHUNK_BYTES));
-        let sent =
-            tokio::runtime::Handle::current().block_on(self.sender.send_timeout(Ok(chunk), SEND_TIMEOUT));
-        sent.map_err(|error| match error {
-            mpsc::error::SendTimeoutError::Timeout(_) => io::ErrorKind::TimedOut.into(),
-            mpsc::error::SendTimeoutError::Closed(_) => io::ErrorKind::BrokenPipe.into(),
-        })
-    }
-}
+/// Sends each write as a chunk.
+struct ChunkWriter(mpsc::Sender<io::Result<Vec<u8>>>);
 
 impl Write for ChunkWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.chunk.len() >= CHUNK_BYTES {
-            self.send()?;
+        let chunk = bytes.get(..CHUNK_BYTES).unwrap_or(bytes);
+        match Handle::current().block_on(self.0.send_timeout(Ok(chunk.to_vec()), SEND_TIMEOUT)) {
+            Ok(()) => Ok(chunk.len()),
+            Err(SendTimeoutError::Timeout(_)) => Err(io::ErrorKind::TimedOut.into()),
+            Err(SendTimeoutError::Closed(_)) => Err(io::ErrorKind::BrokenPipe.into()),
         }
-        let remaining = CHUNK_BYTES.saturating_sub(self.chunk.len());
-        let taken = bytes.get(..remaining).unwrap_or(bytes);
-        self.chunk.extend_from_slice(taken);
-        Ok(taken.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        if self.chunk.is_empty() { Ok(()) } else { self.send() }
+        Ok(())
     }
 }

@@ -19,7 +19,7 @@ pub(crate) async fn announce_periodically(node: Node) {
 }
 
 pub(super) fn announce(node: &Node) {
-    let (keys, key_file) = (node.keys().announcement(), node.key_loader().announcement());
+    let (keys, key_file) = (node.keys().announcement(), node.inner.key_loader.announcement());
     let health = NodeHealth::measure(node.store()).announcement();
     let certificates = node.certificates().announcement();
     let name = member_names::announcement(node.name());

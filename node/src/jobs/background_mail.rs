@@ -24,7 +24,7 @@ pub(crate) async fn deliver(node: &Node, email: &OutgoingMessage, urgency: Urgen
     while let Some(provider) = attempts.provider() {
         let (name, budget) = (&provider.name, Budget::of(provider, &keyring));
         let mut lock =
-            if budget == Budget::default() { None } else { Some(node.mail_pacer().lock(name).await) };
+            if budget == Budget::default() { None } else { Some(node.inner.mail_pacer.lock(name).await) };
         let exhausted_until =
             budget.exhausted_until(&*node.store().view(), name, urgency, node.store().now());
         if let Some(until) = exhausted_until {
@@ -38,7 +38,7 @@ pub(crate) async fn deliver(node: &Node, email: &OutgoingMessage, urgency: Urgen
         if let Some(lock) = &mut lock {
             lock.pace(budget.per_minute).await;
         }
-        let _permit = node.background_mail_permits().acquire().await;
+        let _permit = node.inner.background_mail_permits.acquire().await;
         if let Err(failure) =
             attempts.send(provider, &keyring, Duration::from_secs(DELIVERY_TIMEOUT_SECONDS)).await
         {
@@ -77,7 +77,7 @@ fn classify(failure: &ProviderFailure) -> Delivery {
 }
 
 async fn is_reachable(node: &Node, provider: &ProviderRef) -> bool {
-    let _permit = node.background_mail_permits().acquire().await;
+    let _permit = node.inner.background_mail_permits.acquire().await;
     let test = Question::TestProvider { channel: Channel::Email, provider: provider.clone(), content: None };
     let answer = node.connectors().answer(&test, &node.keyring()).await;
     matches!(answer, Answer::ProviderTested(ProviderTest { problem: None, .. }))

@@ -22,7 +22,8 @@ pub(crate) async fn watch_key_file(node: Node) {
     loop {
         tokio::time::sleep(KEY_FILE_POLL_INTERVAL).await;
         let reader = node.clone();
-        let problem = match spawn_blocking(move || reader.key_loader().reload(reader.config())).await {
+        let reload = spawn_blocking(move || reader.inner.key_loader.reload(reader.config()));
+        let problem = match reload.await {
             Ok(Ok(file)) => {
                 let read = node.keys().update(&file);
                 if !read.added.is_empty() {

@@ -62,7 +62,7 @@ fn key_problem(node: &Node, config: &NodeConfig) -> Option<String> {
     let is_same_file = config.cluster.key_file == node.config().cluster.key_file;
     let problem = match StoredKeys::read(&config.cluster.key_file) {
         Err(error) => error_chain(&error),
-        Ok(_) if is_same_file && !node.key_loader().is_readable() => {
+        Ok(_) if is_same_file && !node.inner.key_loader.is_readable() => {
             "the keys cannot be opened; see the node's log".to_owned()
         }
         Ok(_) => return None,

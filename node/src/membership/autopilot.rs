@@ -211,7 +211,7 @@ impl Node {
             Err(error) => (Vec::new(), Some(format!("cluster.voters_file is ignored: {error}"))),
         };
         Members {
-            names: self.member_names().update(&statuses),
+            names: self.inner.member_names.update(&statuses),
             missing_voters,
             voters_file_error,
             expected: listed(|entry| matches!(entry, NodeEntry::Expected)),

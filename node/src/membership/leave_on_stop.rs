@@ -25,7 +25,7 @@ impl Node {
     ///
     /// The node keeps voting until its removal is committed, because the remaining nodes may need it for a quorum.
     pub async fn leave_if_requested(&self) {
-        let Some(caller) = self.departure_requester() else { return };
+        let Some(caller) = self.inner.departure_requester.get() else { return };
         let mut reason = "the leader has not confirmed the removal".to_owned();
         tokio::select! {
             () = self.leave(caller, &mut reason) => return tracing::info!("left the cluster"),

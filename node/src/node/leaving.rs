@@ -39,10 +39,6 @@ impl Node {
         self.inner.departure_requester.get_or_init(|| caller);
     }
 
-    pub(crate) fn departure_requester(&self) -> Option<&Caller> {
-        self.inner.departure_requester.get()
-    }
-
     /// Waits until the node is leaving the cluster.
     pub async fn wait_until_leaving(&self) {
         // Waiting cannot fail, because the channel's sender lives as long as the node.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use tessera_core::record::{Key, Record};
-use tessera_core::state::StateRead as _;
+use tessera_core::record::key;
+use tessera_core::state::StateRead;
 use tessera_core::user::TransactionId;
 use tokio::time::{Instant, sleep};
 
@@ -15,13 +15,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 impl Node {
     /// Waits until the challenge is answered or `limit` has elapsed. Returns true if it was confirmed.
     pub async fn wait_for_confirmation(&self, id: &TransactionId, limit: Duration) -> Result<bool, RunError> {
-        let (key, deadline) = (Key::Challenge(id.clone()), Instant::now() + limit);
+        let (key, deadline) = (key::Challenge(id.clone()), Instant::now() + limit);
         // A follower learns of the commit before it applies the transaction, so the challenge may not be in the local
         // state yet.
         let mut state = self.store().barrier().await?;
         let mut timed_out = false;
         loop {
-            let Some(Record::Challenge(challenge)) = state.record(&key).map(|slot| slot.record) else {
+            let Some(challenge) = <dyn StateRead>::stored(&*state, &key) else {
                 return Ok(false);
             };
             if timed_out || !challenge.open {

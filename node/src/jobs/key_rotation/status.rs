@@ -48,7 +48,7 @@ impl Node {
     /// Returns how this node's key file is wrapped, or `None` if it is plain.
     #[must_use]
     pub fn key_wrap_method(&self) -> Option<WrapMethod> {
-        self.key_loader().wrap_method()
+        self.inner.key_loader.wrap_method()
     }
 
     /// Returns this node's highest key ID.

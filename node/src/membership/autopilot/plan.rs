@@ -110,12 +110,12 @@ pub(super) fn check_removal(
     }
     let dead: Vec<u64> = rest.difference(live).copied().collect();
     let (need, have) = (rest.len() / 2 + 1, rest.len() - dead.len());
-    let others = if dead.len() == 1 { "it" } else { "them" };
+    let (verb, others) = if dead.len() == 1 { ("does", "it") } else { ("do", "them") };
     Err(ChangeRefused(format!(
-        "removing node {node} would lose quorum: the voters would be {}, of which {} not respond ({need} of {} \
+        "removing node {node} would lose quorum: the voters would be {}, of which {} {verb} not respond ({need} of {} \
          needed, {have} available). Bring {others} back first, or replace {others} (`tessera cluster replace {}`)",
         format_nodes(&rest),
-        format_nodes_and_verb(&dead),
+        format_id_list(dead.iter().copied()),
         rest.len(),
         dead.first().copied().unwrap_or_default(),
     )))
@@ -124,11 +124,6 @@ pub(super) fn check_removal(
 fn format_nodes(ids: &BTreeSet<u64>) -> String {
     let noun = if ids.len() == 1 { "node" } else { "nodes" };
     format!("{noun} {}", format_id_list(ids.iter().copied()))
-}
-
-fn format_nodes_and_verb(dead: &[u64]) -> String {
-    let verb = if dead.len() == 1 { "does" } else { "do" };
-    format!("{} {verb}", format_id_list(dead.iter().copied()))
 }
 
 struct Planner<'a> {
