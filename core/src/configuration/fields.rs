@@ -1,7 +1,7 @@
 //! The configuration fields of each kind of resolver and provider.
 //!
 //! The tables in [`resolver`] and [`provider`] are the single source of keys, types and defaults for validation, the
-//! connectors, the admin forms and the CLI's prompts. Keys are LinOTP's.
+//! connectors, the admin forms, the CLI's prompts and configuration files. Keys are LinOTP's, and words are ours.
 
 pub mod ignored_settings;
 pub mod number_format;
@@ -10,6 +10,7 @@ pub mod proxy;
 #[cfg(test)]
 mod reference;
 pub mod resolver;
+pub mod resolver_type;
 pub mod secret_masking;
 pub mod transport;
 
@@ -41,7 +42,7 @@ pub enum Presence {
     Optional(&'static str),
 }
 
-/// What a field is for, independent of its key, which varies by resolver or provider type. CLI flags map to roles.
+/// What a field is for, independent of its key, which varies by resolver or provider type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// The host name or URL of the server.
@@ -60,6 +61,8 @@ pub enum Role {
 pub struct Field {
     /// The parameter name. Nested provider settings use dot notation.
     pub key: &'static str,
+    /// The field's name in a configuration file, which follows the command's option. Empty if only `--set` reaches it.
+    pub word: &'static str,
     pub value_type: FieldType,
     /// Whether the field is required and, if it is optional, its default value.
     pub presence: Presence,
@@ -80,6 +83,7 @@ impl Field {
     const fn new(key: &'static str, value_type: FieldType, label: Label) -> Self {
         Self {
             key,
+            word: "",
             value_type,
             presence: Presence::Optional(""),
             role: None,
@@ -106,7 +110,20 @@ impl Field {
     const fn role(self, role: Role) -> Self {
         let is_destination =
             matches!(role, Role::Server | Role::StartTls | Role::ImplicitTls | Role::CaCertificate);
-        Self { role: Some(role), is_destination, ..self }
+        let word = match role {
+            Role::Server => "server",
+            Role::Account => "account",
+            Role::Password => "secret",
+            Role::Sender => "from",
+            Role::CaCertificate => "ca_certificate",
+            Role::ClientCertificate => "client_certificate",
+            Role::StartTls | Role::ImplicitTls => "",
+        };
+        Self { role: Some(role), word, is_destination, ..self }
+    }
+
+    const fn word(self, word: &'static str) -> Self {
+        Self { word, ..self }
     }
 
     const fn mark_as_destination(self) -> Self {
@@ -123,6 +140,18 @@ impl Field {
 
     const fn details(self, details: &'static str) -> Self {
         Self { details, ..self }
+    }
+
+    /// Returns the word, or else the key.
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        if self.word.is_empty() { self.key } else { self.word }
+    }
+
+    /// Returns the command's option for a plain value.
+    #[must_use]
+    pub fn option(&self) -> String {
+        format!("--{}", self.word.replace('_', "-"))
     }
 
     /// Returns the default value, or an empty string if there is none.
@@ -166,11 +195,16 @@ mod tests {
     use crate::resolver::resolver_name::KINDS;
 
     #[test]
-    fn keys_and_roles_are_unique_and_credential_fields_are_paired() {
+    fn keys_words_and_roles_are_unique_and_credential_fields_are_paired() {
         let resolvers = KINDS.map(|(kind, ..)| resolver::fields(kind));
         for fields in ProviderClass::all().map(provider::fields).chain(resolvers) {
             for field in fields {
                 assert_eq!(by_key(fields, field.key), Some(field));
+                assert_eq!(
+                    fields.iter().filter(|other| other.name() == field.name()).count(),
+                    1,
+                    "{field:?}"
+                );
                 assert!(field.role.is_none_or(|role| by_role(fields, role) == Some(field)), "{field:?}");
             }
             assert_eq!(by_role(fields, Role::Password).is_some(), by_role(fields, Role::Account).is_some());

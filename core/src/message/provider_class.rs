@@ -78,6 +78,18 @@ impl ProviderClass {
         CLASSES.iter().filter(move |(_, of, _)| *of == channel).map(|(class, _, _)| *class)
     }
 
+    /// Returns the class that a provider has unless it names another.
+    #[must_use]
+    pub fn usual(channel: Channel) -> Self {
+        Self::for_channel(channel).next().unwrap_or(Self::HttpSms)
+    }
+
+    /// Returns the shortest of the names that the API accepts.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        CLASSES.iter().find(|(class, ..)| *class == self).and_then(|(.., names)| names.first()).unwrap_or(&"")
+    }
+
     #[must_use]
     pub const fn uses_smtp(self) -> bool {
         matches!(self, Self::SmtpEmail | Self::SmtpSms)

@@ -76,6 +76,12 @@ pub const fn type_name(kind: ResolverKind) -> &'static str {
     }
 }
 
+/// The inverse of [`type_name`].
+#[must_use]
+pub fn kind_named(name: &str) -> Option<ResolverKind> {
+    KINDS.iter().find(|known| known.1 == name).map(|known| known.0)
+}
+
 /// Builds the specification `<class>.<name>`.
 #[must_use]
 pub fn spec(kind: ResolverKind, name: &str) -> ResolverSpec {

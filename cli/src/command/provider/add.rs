@@ -5,10 +5,10 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, ValueEnum};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use tessera_client::{Client, NewProvider, ProviderType, Secret};
 use tessera_core::configuration::fields::provider::{
-    OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_URL, fields, supported_fields,
+    OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_URL, Settings, fields, supported_fields,
 };
 use tessera_core::configuration::fields::transport::tls_switch;
 use tessera_core::configuration::fields::{Field, FieldType, Presence, Role, by_key, by_role};
@@ -242,11 +242,11 @@ impl Add {
             }
         }
         let flags = |class| fields(class).iter().filter_map(|field| self.flag_for_field(field));
-        let unused: BTreeSet<&str> = ProviderClass::all()
+        let unused: BTreeSet<String> = ProviderClass::all()
             .flat_map(flags)
             .filter(|(flag, value)| value.is_some() && flags(class).all(|(used, _)| used != *flag))
             .map(|(flag, _)| flag)
-            .filter(|flag| *flag != "--seconds")
+            .filter(|flag| flag != "--seconds")
             .collect();
         for flag in unused {
             output::note(&format!("warning: {flag} does not apply to this provider class"));
@@ -286,18 +286,18 @@ impl Add {
     }
 
     /// Returns the name and value of the command-line flag that sets `field`, if such a flag exists.
-    fn flag_for_field(&self, field: &Field) -> Option<(&'static str, Option<&String>)> {
-        Some(match (field.role, field.key) {
-            (Some(Role::Server), _) => ("--server", self.server.as_ref()),
-            (Some(Role::Account), _) => ("--account", self.account.as_ref()),
-            (Some(Role::Sender), _) => ("--from", self.from.as_ref()),
-            (_, "SMS_PHONENUMBER_KEY") => ("--number-key", self.number_key.as_ref()),
-            (_, "SMS_TEXT_KEY") => ("--text-key", self.text_key.as_ref()),
-            (_, "RETURN_SUCCESS") => ("--success", self.success.as_ref()),
-            // REST providers read the timeout from their settings, not from the provider's `timeout` field.
-            (_, "TIMEOUT") => ("--seconds", self.seconds.as_ref()),
+    fn flag_for_field(&self, field: &Field) -> Option<(String, Option<&String>)> {
+        let value = match field.word {
+            "server" => &self.server,
+            "account" => &self.account,
+            "from" => &self.from,
+            "number_key" => &self.number_key,
+            "text_key" => &self.text_key,
+            "success" => &self.success,
+            "seconds" => &self.seconds,
             _ => return None,
-        })
+        };
+        Some((field.option(), value.as_ref()))
     }
 
     /// Sets a field from its flag, its current value, a prompt or its default, in that order.
@@ -319,11 +319,11 @@ impl Add {
             Some((_, Some(given))) => given.clone(),
             _ if is_set || field.is_advanced => return Ok(()),
             None if is_required => prompt::prompt_field(field, &format!("--set {}=…", field.key), "")?,
-            Some((flag, None)) if is_required => prompt::prompt_field(field, flag, "")?,
+            Some((flag, None)) if is_required => prompt::prompt_field(field, &flag, "")?,
             Some((flag, None)) if !exists && prompt::is_interactive() => {
                 match prompt::prompt_field(
                     field,
-                    flag,
+                    &flag,
                     if default.is_empty() { prompt::EMPTY_FIELD_ANSWER } else { default },
                 )? {
                     answer if answer == prompt::EMPTY_FIELD_ANSWER => return Ok(()),
@@ -371,38 +371,6 @@ fn is_local(class: ProviderClass) -> bool {
     by_role(fields(class), Role::Server).is_none()
 }
 
-/// A provider's settings under construction. A dotted key refers to a field of a nested object.
-struct Settings(Map<String, Value>);
-
-impl Settings {
-    fn get(&self, key: &str) -> Option<&Value> {
-        key.split_once('.').map_or(self.0.get(key), |(object, member)| self.0.get(object)?.get(member))
-    }
-
-    fn text(&self, key: &str) -> &str {
-        self.get(key).and_then(Value::as_str).unwrap_or_default()
-    }
-
-    fn set(&mut self, key: &str, value: impl Into<Value>) {
-        if let Some((object, member)) = key.split_once('.') {
-            let mut members = self.0.get(object).and_then(Value::as_object).cloned().unwrap_or_default();
-            members.insert(member.to_owned(), value.into());
-            self.0.insert(object.to_owned(), members.into());
-        } else {
-            self.0.insert(key.to_owned(), value.into());
-        }
-    }
-
-    fn remove(&mut self, key: &str) {
-        if self.0.remove(key).is_none()
-            && let Some((object, member)) = key.split_once('.')
-            && let Some(Value::Object(members)) = self.0.get_mut(object)
-        {
-            members.remove(member);
-        }
-    }
-}
-
 fn prompt_type() -> anyhow::Result<ProviderType> {
     let answer = value_or_prompt(None, "--type", "Provider type (sms, email, voice, push)", "sms")?;
     let kind = ProviderKind::from_str(&answer, true);
@@ -412,15 +380,14 @@ fn prompt_type() -> anyhow::Result<ProviderType> {
 }
 
 fn default_class(kind: ProviderType) -> anyhow::Result<String> {
-    Ok(match kind {
-        ProviderType::Sms if prompt::is_interactive() => prompt::ask(
-            "Provider class (HttpSMSProvider, RestSMSProvider, TwilioSMSProvider, VonageSMSProvider, \
-             SmtpSMSProvider, SMPPSMSProvider)",
-            "HttpSMSProvider",
-        )?,
-        ProviderType::Sms => "HttpSMSProvider".to_owned(),
-        ProviderType::Email => "SMTPEmailProvider".to_owned(),
-        ProviderType::Voice => "CustomVoiceProvider".to_owned(),
-        ProviderType::Push => "DefaultPushProvider".to_owned(),
-    })
+    let channel = Channel::ALL.into_iter().find(|channel| channel.name() == kind.name());
+    let usual = channel.map_or("", |channel| ProviderClass::usual(channel).name());
+    if kind != ProviderType::Sms || !prompt::is_interactive() {
+        return Ok(usual.to_owned());
+    }
+    prompt::ask(
+        "Provider class (HttpSMSProvider, RestSMSProvider, TwilioSMSProvider, VonageSMSProvider, \
+         SmtpSMSProvider, SMPPSMSProvider)",
+        usual,
+    )
 }

@@ -2,17 +2,18 @@
 
 mod kept;
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use clap::{Args, ValueEnum};
+use clap::Args;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use serde_json::json;
 use tessera_client::{Client, ClientError, ResolverDetail, Secret};
+use tessera_core::configuration::fields::resolver_type::{Parameters, ResolverType, parse_mapping};
 use tessera_core::configuration::fields::transport::SQL_OPTIONS;
-use tessera_core::configuration::fields::{Field, Role, by_key, by_role, resolver};
+use tessera_core::configuration::fields::{Field, Presence, Role, by_key, by_role, resolver};
 use tessera_core::record::ResolverKind;
-use tessera_core::resolver::resolver_name::type_name;
+use tessera_core::resolver::resolver_name::{kind_named, type_name};
 
 use super::Draft;
 use crate::command::prompt::{self, value_or_prompt};
@@ -40,72 +41,24 @@ pub(super) const EXAMPLES: &str = "Examples:
 
 The last example changes only the password. Use --set to pass any other parameter by its API name.";
 
-/// The values of `--type`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum ResolverType {
-    /// A passwd-format file on every node
-    Passwd,
-    /// An LDAP directory such as OpenLDAP
-    Ldap,
-    /// Active Directory
-    Ad,
-    /// A PostgreSQL, MySQL, MariaDB or SQLite table
-    Sql,
-    /// A SCIM 2.0 server
-    Scim,
-    /// Microsoft Entra ID
-    Entra,
+fn type_parser() -> impl TypedValueParser<Value = ResolverType> {
+    let value = |choice: ResolverType| {
+        PossibleValue::new(choice.name()).help(match choice {
+            ResolverType::Passwd => "A passwd-format file on every node",
+            ResolverType::Ldap => "An LDAP directory such as OpenLDAP",
+            ResolverType::Ad => "Active Directory",
+            ResolverType::Sql => "A PostgreSQL, MySQL, MariaDB or SQLite table",
+            ResolverType::Scim => "A SCIM 2.0 server",
+            ResolverType::Entra => "Microsoft Entra ID",
+        })
+    };
+    PossibleValuesParser::new(ResolverType::ALL.map(value))
+        .try_map(|name| ResolverType::named(&name).ok_or("unknown type"))
 }
 
-impl ResolverType {
-    const fn kind(self) -> ResolverKind {
-        match self {
-            Self::Passwd => ResolverKind::Passwd,
-            Self::Ldap | Self::Ad => ResolverKind::Ldap,
-            Self::Sql => ResolverKind::Sql,
-            Self::Scim => ResolverKind::Scim,
-            Self::Entra => ResolverKind::Entra,
-        }
-    }
-
-    fn of(stored: &ResolverDetail) -> Option<Self> {
-        if stored.parameters.get("UIDTYPE").is_some_and(|id| id == "objectGUID") {
-            return Some(Self::Ad);
-        }
-        Self::value_variants().iter().copied().find(|known| type_name(known.kind()) == stored.kind)
-    }
-
-    /// Returns the parameters that a new resolver starts with.
-    fn preset(self) -> Parameters {
-        match self {
-            Self::Passwd => Parameters::new(),
-            Self::Ldap => ldap_preset("uid", "inetOrgPerson", "entryUUID"),
-            Self::Ad => ldap_preset("sAMAccountName", "user", "objectGUID"),
-            // Set no limit, to match the LDAP presets, which do not truncate user lists.
-            Self::Sql => to_params(&[("Map", &json!(to_params(&COLUMNS)).to_string()), ("Limit", "0")]),
-            Self::Scim => to_params(&[("USERNAME", ""), ("GROUP_NAMES", "{}"), ("ATTRIBUTES", "{}")]),
-            Self::Entra => to_params(
-                &[
-                    resolver::ENTRA_GLOBAL_CLOUD.as_slice(),
-                    &[("GROUP_NAMES", "{}"), ("ATTRIBUTES", "{}"), (resolver::INCLUDE_GUESTS.key, "False")],
-                ]
-                .concat(),
-            ),
-        }
-    }
-}
-
-/// Returns settings that suit most directories, as suggested by LinOTP's admin UI.
-fn ldap_preset(login: &str, object_class: &str, id: &str) -> Parameters {
-    let attributes = to_params(&[USER_ATTRIBUTES.as_slice(), &[("username", login)]].concat());
-    to_params(&[
-        ("LOGINNAMEATTRIBUTE", login),
-        ("LDAPSEARCHFILTER", &format!("({login}=*)(objectClass={object_class})")),
-        ("LDAPFILTER", &format!("(&({login}=%s)(objectClass={object_class}))")),
-        ("USERINFO", &json!(attributes).to_string()),
-        ("UIDTYPE", id),
-        ("TIMEOUT", "5"),
-    ])
+fn type_of(stored: &ResolverDetail) -> Option<ResolverType> {
+    let id_attribute = stored.parameters.get("UIDTYPE").map(output::to_plain_text).unwrap_or_default();
+    Some(ResolverType::of(kind_named(&stored.kind)?, &id_attribute))
 }
 
 #[derive(Args, Debug)]
@@ -113,7 +66,7 @@ pub(crate) struct Add {
     /// Resolver name: at least four letters, digits, '_' or '-'
     name: Option<String>,
     /// Resolver type [default: that of the existing resolver]
-    #[arg(long = "type", value_name = "TYPE")]
+    #[arg(long = "type", value_name = "TYPE", value_parser = type_parser())]
     kind: Option<ResolverType>,
     /// passwd: path of the file on every node
     #[arg(long, value_name = "FILE")]
@@ -190,35 +143,12 @@ fn parse_key_value(text: &str) -> Result<(String, String), String> {
     Ok((name.trim().to_owned(), value.to_owned()))
 }
 
-/// Resolver parameters by their API names.
-type Parameters = BTreeMap<String, String>;
-
-/// User attributes whose names are the same in all directory types.
-const USER_ATTRIBUTES: [(&str, &str); 5] = [
-    ("phone", "telephoneNumber"),
-    ("mobile", "mobile"),
-    ("email", "mail"),
-    ("surname", "sn"),
-    ("givenname", "givenName"),
-];
-/// The columns of a table created for LinOTP.
-const COLUMNS: [(&str, &str); 8] = [
-    ("userid", "id"),
-    ("username", "username"),
-    ("password", "password"),
-    ("phone", "phone"),
-    ("mobile", "mobile"),
-    ("email", "email"),
-    ("surname", "surname"),
-    ("givenname", "givenname"),
-];
-
 impl Add {
     pub(super) async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let chosen = if self.name.is_none() { Some(self.kind()?) } else { self.kind };
         let name = value_or_prompt(self.name.clone(), "NAME", "Resolver name", "")?;
         let stored = client.resolver(&name).await?;
-        let chosen = chosen.or_else(|| ResolverType::of(stored.as_ref()?)).map_or_else(|| self.kind(), Ok)?;
+        let chosen = chosen.or_else(|| type_of(stored.as_ref()?)).map_or_else(|| self.kind(), Ok)?;
         let (kind, exists) = (chosen.kind(), stored.is_some());
         self.check_flags(kind)?;
         let start = self.starting_point(chosen, stored.as_ref())?;
@@ -273,7 +203,7 @@ impl Add {
             return Ok(kind);
         }
         let answer = value_or_prompt(None, "--type", "Type (passwd, ldap, ad, sql, scim, entra)", "ldap")?;
-        ResolverType::from_str(&answer, true).map_err(|_| {
+        ResolverType::named(&answer.to_lowercase()).ok_or_else(|| {
             UsageError(format!("unknown type '{answer}'; expected passwd, ldap, ad, sql, scim or entra"))
                 .into()
         })
@@ -318,7 +248,7 @@ impl Add {
         let (kind, preset) = (chosen.kind(), chosen.preset());
         let mut all = stored.map_or_else(|| Ok(preset.clone()), |stored| kept_parameters(chosen, stored))?;
         for field in resolver::fields(kind) {
-            let has_flag = matches!(self.flag(field, false), Some((_, Some(_), _)))
+            let has_flag = matches!(self.flag(field, false), Some((Some(_), _)))
                 || (field.role == Some(Role::CaCertificate) && self.ca_certificate.is_some())
                 // A stored connection URL would override the flags.
                 || (field.key == "Connect" && self.driver.is_some() && self.database.is_some());
@@ -327,23 +257,17 @@ impl Add {
             }
         }
         all.extend(self.unset.iter().map(|key| (key.clone(), preset.get(key).cloned().unwrap_or_default())));
-        let mappings = [
-            ("USERINFO", &self.map),
-            ("Map", &self.map),
-            ("ATTRIBUTES", &self.map),
-            ("GROUP_NAMES", &self.group),
-        ];
-        for (key, changes) in
-            mappings.into_iter().filter(|(key, changes)| preset.contains_key(*key) && !changes.is_empty())
-        {
-            let text = all.entry(key.to_owned()).or_default();
-            let mut mapping: Parameters = match text.trim().trim_matches(['\'', '"']) {
-                "" => Parameters::new(),
-                json => serde_json::from_str(json)
-                    .with_context(|| format!("failed to read the stored {key}; pass --unset {key}"))?,
+        for field in resolver::fields(kind) {
+            let (key, changes) = match field.word {
+                "map" if !self.map.is_empty() => (field.key, &self.map),
+                "groups" if !self.group.is_empty() => (field.key, &self.group),
+                _ => continue,
             };
+            let text = all.entry(key.to_owned()).or_default();
+            let mut mapping = parse_mapping(text)
+                .with_context(|| format!("failed to read the stored {key}; pass --unset {key}"))?;
             mapping.extend(changes.iter().cloned());
-            mapping.retain(|_, value| key != "GROUP_NAMES" || !value.is_empty());
+            mapping.retain(|_, value| field.word != "groups" || !value.is_empty());
             *text = json!(mapping).to_string();
         }
         if self.include_guests {
@@ -355,20 +279,18 @@ impl Add {
         Ok(all)
     }
 
-    /// Returns a field's flag name, the flag's value and the default answer for its prompt.
-    fn flag(&self, field: &Field, is_sql: bool) -> Option<(&'static str, Option<&String>, &'static str)> {
-        Some(match (field.role, field.key) {
-            (Some(Role::Server), _) => {
-                ("--server", self.server.as_ref(), if is_sql { "localhost" } else { "" })
-            }
-            (_, "TENANT") => ("--tenant", self.tenant.as_ref(), ""),
-            (_, "CLIENT_ID") => ("--account", self.account.as_ref(), ""),
-            (Some(Role::Account), _) => ("--account", self.account.as_ref(), prompt::EMPTY_FIELD_ANSWER),
-            (_, "fileName") => ("--file", self.file.as_ref(), ""),
-            (_, "LDAPBASE") => ("--base", self.base.as_ref(), ""),
-            (_, "Driver") => ("--driver", self.driver.as_ref(), "postgresql"),
-            (_, "Database") => ("--database", self.database.as_ref(), ""),
-            (_, "Table") => ("--table", self.table.as_ref(), "users"),
+    /// Returns the value of a field's flag, and the default answer for its prompt.
+    fn flag(&self, field: &Field, is_sql: bool) -> Option<(Option<&String>, &'static str)> {
+        Some(match field.word {
+            "server" => (self.server.as_ref(), if is_sql { "localhost" } else { "" }),
+            "tenant" => (self.tenant.as_ref(), ""),
+            "account" if field.presence == Presence::Required => (self.account.as_ref(), ""),
+            "account" => (self.account.as_ref(), prompt::EMPTY_FIELD_ANSWER),
+            "file" => (self.file.as_ref(), ""),
+            "base" => (self.base.as_ref(), ""),
+            "driver" => (self.driver.as_ref(), "postgresql"),
+            "database" => (self.database.as_ref(), ""),
+            "table" => (self.table.as_ref(), "users"),
             _ => return None,
         })
     }
@@ -382,10 +304,10 @@ impl Add {
             {
                 _ if all.contains_key(field.key) => continue,
                 _ if is_sqlite && matches!(field.role, Some(Role::Server | Role::Account)) => continue,
-                (Some((_, Some(given), _)), ..) => given.clone(),
+                (Some((Some(given), _)), ..) => given.clone(),
                 // A full connection URL makes the individual settings unnecessary.
                 (Some(_), ..) if all.contains_key("Connect") && field.key != "Table" => String::new(),
-                (Some((flag, None, suggestion)), ..) => prompt::prompt_field(field, flag, suggestion)?,
+                (Some((None, suggestion)), ..) => prompt::prompt_field(field, &field.option(), suggestion)?,
                 (None, Some(path), _) if field.role == Some(Role::CaCertificate) => prompt::read_text(path)?,
                 (None, _, Some(path)) if field.key == "content" && self.in_cluster => {
                     // Without content, the server would look for a file of that name.
@@ -436,7 +358,7 @@ fn kept_parameters(chosen: ResolverType, stored: &ResolverDetail) -> anyhow::Res
     );
     let mut kept: Parameters =
         stored.parameters.iter().map(|(key, value)| (key.clone(), output::to_plain_text(value))).collect();
-    let old = ResolverType::of(stored).unwrap_or(chosen).preset();
+    let old = type_of(stored).unwrap_or(chosen).preset();
     let is_untouched = |key: &str| kept.get(key) == old.get(key);
     // If the user filter was edited, the type that it started from is unknown.
     if is_untouched("LDAPFILTER") && is_untouched("UIDTYPE") {
@@ -454,8 +376,4 @@ fn explain_missing_secret(kind: ResolverKind, error: anyhow::Error) -> anyhow::E
         }
         _ => error,
     }
-}
-
-fn to_params(pairs: &[(&str, &str)]) -> Parameters {
-    pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
 }

@@ -2,6 +2,7 @@
 //!
 //! As in LinOTP, incomplete settings can be stored. If a required field is missing, tests and deliveries fail.
 
+use serde_json::{Map, Value};
 use tessera_texts::msg;
 
 use super::FieldType::{Choice, Json, Mapping, Multiline, Number, Secret, Switch, Text};
@@ -48,6 +49,44 @@ pub fn supported_fields(class: ProviderClass) -> impl Iterator<Item = &'static F
         ProviderClass::DeviceSms | ProviderClass::TwilioSms | ProviderClass::VonageSms => &[],
     };
     fields(class).iter().chain(unlisted)
+}
+
+/// A provider's settings under construction. A dotted key refers to a field of a nested object.
+#[expect(missing_debug_implementations, reason = "secrets are in plaintext")]
+pub struct Settings(pub Map<String, Value>);
+
+impl Settings {
+    #[must_use]
+    pub fn get(&self, key: &str) -> Option<&Value> {
+        key.split_once('.').map_or(self.0.get(key), |(object, member)| self.0.get(object)?.get(member))
+    }
+
+    #[must_use]
+    pub fn text(&self, key: &str) -> &str {
+        self.get(key).and_then(Value::as_str).unwrap_or_default()
+    }
+
+    pub fn set(&mut self, key: &str, value: impl Into<Value>) {
+        if let Some((object, member)) = key.split_once('.') {
+            let mut members = self.0.get(object).and_then(Value::as_object).cloned().unwrap_or_default();
+            members.insert(member.to_owned(), value.into());
+            self.0.insert(object.to_owned(), members.into());
+        } else {
+            self.0.insert(key.to_owned(), value.into());
+        }
+    }
+
+    pub fn remove(&mut self, key: &str) {
+        if self.0.remove(key).is_none()
+            && let Some((object, member)) = key.split_once('.')
+            && let Some(Value::Object(members)) = self.0.get_mut(object)
+        {
+            members.remove(member);
+            if members.is_empty() {
+                self.0.remove(object);
+            }
+        }
+    }
 }
 
 const URL: Field = Field::new("URL", Text, msg::field_gateway_url)
@@ -136,6 +175,7 @@ pub const BACKGROUND_PER_DAY: Field = Field::new("BACKGROUND_PER_DAY", Number, m
          the budget go to the next provider, or wait.",
     );
 pub const OAUTH_URL: Field = Field::new("OAUTH_URL", Text, msg::field_oauth_token_endpoint)
+    .word("oauth_url")
     .mark_as_destination()
     .advanced()
     .help(msg::field_set_log_in_with)
@@ -144,9 +184,11 @@ pub const OAUTH_URL: Field = Field::new("OAUTH_URL", Text, msg::field_oauth_toke
          `SERVER_CERTIFICATE` applies to both. Access tokens are kept in memory and renewed a minute \
          before they expire, or when the mail server rejects them.",
     );
-pub const OAUTH_CLIENT_ID: Field = Field::new("OAUTH_CLIENT_ID", Text, msg::field_oauth_client_id).advanced();
+pub const OAUTH_CLIENT_ID: Field =
+    Field::new("OAUTH_CLIENT_ID", Text, msg::field_oauth_client_id).word("oauth_client_id").advanced();
 pub const OAUTH_CLIENT_SECRET: Field =
     Field::new("OAUTH_CLIENT_SECRET", Secret, msg::field_oauth_client_secret)
+        .word("oauth_client_secret")
         .advanced()
         .details("Certificate credentials are not supported.");
 pub const OAUTH_SCOPE: Field = Field::new("OAUTH_SCOPE", Text, msg::field_oauth_scope)
@@ -196,9 +238,12 @@ const HTTP_SMS: &[Field] = &[
     URL,
     USERNAME,
     PASSWORD,
-    Field::new("SMS_PHONENUMBER_KEY", Text, msg::field_parameter_for_phone_number).with_default("phone"),
-    Field::new("SMS_TEXT_KEY", Text, msg::field_parameter_for_text).with_default("sms"),
+    Field::new("SMS_PHONENUMBER_KEY", Text, msg::field_parameter_for_phone_number)
+        .word("number_key")
+        .with_default("phone"),
+    Field::new("SMS_TEXT_KEY", Text, msg::field_parameter_for_text).word("text_key").with_default("sms"),
     Field::new("RETURN_SUCCESS", Text, msg::field_success_response_prefix)
+        .word("success")
         .help(msg::field_if_empty_every_response)
         .details(
             "Set only one of the four `RETURN_` rules. A status other than 2xx always counts as a \
@@ -230,11 +275,15 @@ const REST_SMS: &[Field] = &[
     PASSWORD,
     Field::new("PAYLOAD", Json, msg::field_request_body).help(msg::field_phone_and_message_replaced),
     Field::new("SMS_PHONENUMBER_KEY", Text, msg::field_phone_number_json_path)
+        .word("number_key")
         .help(msg::field_for_example_or_messages),
-    Field::new("SMS_TEXT_KEY", Text, msg::field_text_json_path).help(msg::field_for_example_text_or),
+    Field::new("SMS_TEXT_KEY", Text, msg::field_text_json_path)
+        .word("text_key")
+        .help(msg::field_for_example_text_or),
     SUCCESS_REGEX,
     FAIL_REGEX,
     TIMEOUT
+        .word("seconds")
         .with_default("3,30")
         .help(msg::field_in_seconds_one_value)
         .details("This class uses it instead of the provider's `timeout`."),

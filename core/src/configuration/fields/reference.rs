@@ -98,7 +98,13 @@ fn list_item(field: &Field) -> String {
     let mut parts =
         vec![sentence(field.label.english()), sentence(field.help.english()), field.details.to_owned()];
     parts.retain(|part| !part.is_empty());
-    format!("* **`{}`** ({}{presence}): {}\n", field.key, type_description(field.value_type), parts.join(" "))
+    let word = if field.word.is_empty() { String::new() } else { format!(", `{}` in a file", field.word) };
+    format!(
+        "* **`{}`** ({}{presence}{word}): {}\n",
+        field.key,
+        type_description(field.value_type),
+        parts.join(" ")
+    )
 }
 
 #[test]

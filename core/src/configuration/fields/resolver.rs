@@ -25,6 +25,7 @@ const CA_CERTIFICATE: Field = Field::new("CACERTIFICATE", Multiline, msg::common
 
 const PASSWD: &[Field] = &[
     Field::new("fileName", Text, msg::field_file)
+        .word("file")
         .required()
         .help(msg::field_passwd_format_file_must)
         .details(
@@ -55,7 +56,7 @@ const LDAP: &[Field] = &[
              the directory's lockout. A login therefore fails if the connection breaks during the \
              password check.",
         ),
-    Field::new("LDAPBASE", Text, msg::field_base_dn).required().help(msg::field_for_example_dc_example),
+    Field::new("LDAPBASE", Text, msg::field_base_dn).word("base").required().help(msg::field_for_example_dc_example),
     Field::new("BINDDN", Text, msg::field_bind_dn)
         .may_be_empty()
         .role(Role::Account)
@@ -104,7 +105,7 @@ const LDAP: &[Field] = &[
              computers, managed service accounts, trust accounts and built-in accounts, unless this \
              filter contains `(objectClass=computer)`. Such accounts can still be named and use tokens.",
         ),
-    Field::new("USERINFO", Mapping, msg::field_attribute_mapping)
+    Field::new("USERINFO", Mapping, msg::field_attribute_mapping).word("map")
         .required()
         .advanced()
         .help(msg::field_maps_user_fields_ldap)
@@ -155,7 +156,7 @@ const LDAP: &[Field] = &[
 
 // The connector checks `Driver` (unless `Connect` is set), `Table` and `Map` when it loads the resolver.
 const SQL: &[Field] = &[
-    Field::new("Driver", Choice(&["postgresql", "mysql", "sqlite"]), msg::field_database_type)
+    Field::new("Driver", Choice(&["postgresql", "mysql", "sqlite"]), msg::field_database_type).word("driver")
         .details("Use `mysql` for MariaDB. A suffix such as `+mysqldb` is ignored."),
     Field::new("Server", Text, msg::field_server)
         .role(Role::Server)
@@ -168,13 +169,13 @@ const SQL: &[Field] = &[
     Field::new("Port", Text, msg::field_port)
         .advanced()
         .details("The default is 5432 for PostgreSQL and 3306 for MySQL."),
-    Field::new("Database", Text, msg::field_database)
+    Field::new("Database", Text, msg::field_database).word("database")
         .help(msg::field_name_database_or_file)
         .details("A SQLite file must be the same on every node."),
     Field::new("User", Text, msg::field_user).role(Role::Account).details("It is percent-decoded."),
     Field::new("Password", Secret, msg::common_password).may_be_empty().role(Role::Password).details(
-        "`tessera resolver add` and the admin UI take the password as it is. In the API and in configuration \
-         files, it is percent-decoded, so write `%` as `%25` there. Enter the password again when you change \
+        "`tessera resolver add`, the admin UI and a file's `secret` take the password as it is. The parameter \
+         `Password` is percent-decoded, so write `%` as `%25` there. Enter the password again when you change \
          the connection, `Table` or `Where`. A rejected password is retried after ten seconds. MariaDB \
          accounts that use `ed25519` or `parsec` cannot log in; use `mysql_native_password`.",
     ),
@@ -191,12 +192,12 @@ const SQL: &[Field] = &[
     Field::new("Connect", Text, msg::field_connection_url)
         .advanced()
         .help(msg::field_alternative_separate_fields_must),
-    Field::new("Table", Text, msg::field_table).details(
+    Field::new("Table", Text, msg::field_table).word("table").details(
         "A table or view, optionally with its schema, such as `hr.people`. Its collation decides \
          whether logins are case-sensitive. Table and column names are quoted, and logins and search \
          patterns are sent as bound values. Index the login and the ID, because each login looks up both.",
     ),
-    Field::new("Map", Mapping, msg::field_column_mapping)
+    Field::new("Map", Mapping, msg::field_column_mapping).word("map")
         .help(msg::field_maps_user_fields_columns)
         .details(
             "Missing columns are skipped. The `password` column is only needed if policies check \
@@ -239,13 +240,16 @@ pub fn encode_secret(key: &str, secret: &str) -> String {
 }
 
 pub const CHECK_PASSWORDS: Field = Field::new("CHECK_PASSWORDS", Switch, msg::field_check_users_passwords)
+    .word("check_passwords")
     .with_default("False")
     .help(msg::field_server_must_support_without);
 const GROUP_NAMES: Field = Field::new("GROUP_NAMES", Mapping, msg::field_group_names)
+    .word("groups")
     .advanced()
     .help(msg::field_maps_names_for_policies)
     .details("You can name up to 200 groups.");
 const ATTRIBUTES: Field = Field::new("ATTRIBUTES", Mapping, msg::field_attribute_mapping)
+    .word("map")
     .advanced()
     .help(msg::field_adds_or_replaces_user);
 const PROXY_URL: Field = Field::new("PROXY_URL", Text, msg::field_proxy)
@@ -253,6 +257,7 @@ const PROXY_URL: Field = Field::new("PROXY_URL", Text, msg::field_proxy)
     .help(msg::field_for_example_http_proxy)
     .details("It is used for HTTPS. See [outbound HTTP](outbound.md).");
 pub const PROXY_CREDENTIALS: Field = Field::new("PROXY_CREDENTIALS", Secret, msg::field_proxy_credentials)
+    .word("proxy_credentials")
     .advanced()
     .help(msg::field_as_user_password_stored)
     .details("In the API, omit the parameter to keep them; an empty value removes them.");
@@ -313,12 +318,8 @@ const SCIM: &[Field] = &[
     PROXY_CREDENTIALS,
 ];
 
-/// The endpoints of Microsoft's global cloud, which the admin UI and the CLI fill in. The API has no defaults for them,
-/// so that an omitted parameter cannot send a secret to the wrong cloud.
-pub const ENTRA_GLOBAL_CLOUD: [(&str, &str); 2] =
-    [("GRAPH_URL", "https://graph.microsoft.com"), ("LOGIN_URL", "https://login.microsoftonline.com")];
-
 pub const INCLUDE_GUESTS: Field = Field::new("INCLUDE_GUESTS", Switch, msg::field_include_guests)
+    .word("include_guests")
     .with_default("False")
     .help(msg::field_otherwise_guests_not_listed)
     .details(
@@ -345,6 +346,7 @@ pub fn implied_value(kind: ResolverKind, key: &str) -> Option<&'static str> {
 
 const ENTRA: &[Field] = &[
     Field::new("TENANT", Text, msg::field_directory_tenant_id)
+        .word("tenant")
         .required()
         .help(msg::field_shown_on_overview_page),
     Field::new("DOMAIN", Text, msg::field_default_domain).help(msg::field_optional_lets_anna_example),

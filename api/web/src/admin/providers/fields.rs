@@ -64,23 +64,6 @@ pub(crate) const fn classes(channel: Channel) -> &'static [ProviderClass] {
     }
 }
 
-/// Returns the class name used in the API.
-pub(crate) const fn class_name(kind: ProviderClass) -> &'static str {
-    match kind {
-        ProviderClass::HttpSms => "HttpSMSProvider",
-        ProviderClass::RestSms => "RestSMSProvider",
-        ProviderClass::TwilioSms => "TwilioSMSProvider",
-        ProviderClass::VonageSms => "VonageSMSProvider",
-        ProviderClass::SmtpSms => "SmtpSMSProvider",
-        ProviderClass::SmppSms => "SMPPSMSProvider",
-        ProviderClass::DeviceSms => "DeviceSMSProvider",
-        ProviderClass::FileSms => "FileSMSProvider",
-        ProviderClass::SmtpEmail => "SMTPEmailProvider",
-        ProviderClass::CustomVoice => "CustomVoiceProvider",
-        ProviderClass::DefaultPush => "DefaultPushProvider",
-    }
-}
-
 pub(crate) const fn class_label(kind: ProviderClass, language: Language) -> &'static str {
     match kind {
         ProviderClass::HttpSms => language.say(msg::provider_http_gateway),

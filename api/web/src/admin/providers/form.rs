@@ -10,9 +10,7 @@ use tessera_core::record::Channel;
 use tessera_core::secret::url_password::SECRET_MASK;
 use tessera_texts::{Language, msg, say};
 
-use super::fields::{
-    channel_label, class_label, class_name, classes, fields_of, has_timeout_setting, recipient,
-};
+use super::fields::{channel_label, class_label, classes, fields_of, has_timeout_setting, recipient};
 use super::view::url;
 use crate::admin::context::AdminContext;
 use crate::admin::forms::{Control, Editor, Field, Group};
@@ -69,7 +67,7 @@ pub(crate) struct Provider<'a> {
 impl Provider<'_> {
     fn url(&self) -> String {
         match self.is_new {
-            true => format!("/manage/messages/{}/new?kind={}", self.channel.name(), class_name(self.kind)),
+            true => format!("/manage/messages/{}/new?kind={}", self.channel.name(), self.kind.name()),
             false => url(self.channel, self.name),
         }
     }
@@ -113,7 +111,7 @@ impl Provider<'_> {
             @if all.len() > 1 {
                 nav.chips aria-label=(self.ctx.say(msg::provider_protocol)) {
                     @for kind in all {
-                        a.chip href={ "/manage/messages/" (self.channel.name()) "/new?kind=" (class_name(*kind)) }
+                        a.chip href={ "/manage/messages/" (self.channel.name()) "/new?kind=" (kind.name()) }
                             aria-current=[(*kind == self.kind).then_some("true")] { (class_label(*kind, self.ctx.language)) }
                     }
                 }

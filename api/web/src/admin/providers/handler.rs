@@ -18,7 +18,7 @@ use tessera_core::record::{Channel, Key};
 use tessera_core::secret::SecretText;
 use tessera_texts::{Language, msg, text};
 
-use super::fields::{class_name, classes};
+use super::fields::classes;
 use super::form::{FormValues, Provider, TestResult};
 use super::form_mapping::{self, Draft};
 use super::view::{self, config, kind, url};
@@ -63,7 +63,7 @@ pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
     let channel = channel(&call)?;
     let all = classes(channel);
     let requested = call.params.text("kind").unwrap_or_default();
-    let kind = all.iter().find(|kind| class_name(**kind) == requested).or(all.first());
+    let kind = all.iter().find(|kind| kind.name() == requested).or(all.first());
     let kind = *kind.ok_or_else(|| invalid_param("type", "no provider class supports this type"))?;
     let name = call.params.text("name").unwrap_or_default().trim().to_owned();
     let editor = Editor::open(&call);
@@ -198,7 +198,7 @@ impl ProviderContext {
         if let Some(problem) = &draft.problem {
             return Err(problem.clone());
         }
-        let class = self.stored.as_ref().map_or(class_name(self.kind), |stored| stored.view.class.as_str());
+        let class = self.stored.as_ref().map_or(self.kind.name(), |stored| stored.view.class.as_str());
         // In a form, a new warning points to a typo that the administrator can correct at once.
         let stored = self.stored.as_ref().and_then(|stored| stored.view.config.as_deref());
         let earlier = config_warnings(class, stored.unwrap_or_default());

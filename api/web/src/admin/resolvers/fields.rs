@@ -3,59 +3,32 @@
 use std::collections::BTreeMap;
 
 use tessera_api_http::params::{Params, invalid_param};
-use tessera_core::configuration::fields::{Field, FieldType, resolver};
+use tessera_core::configuration::fields::{Field, FieldType, resolver, resolver_type};
 use tessera_core::decide::users::resolver::ResolverView;
 use tessera_core::decision::Refusal;
 use tessera_core::record::ResolverKind;
+use tessera_core::resolver::resolver_name;
 
 use super::view::ResolverType;
 
 /// Field values, keyed by LinOTP parameter name.
 pub(crate) type FieldValues = BTreeMap<String, String>;
 
-/// Initial values of a new LDAP resolver, where they differ from the API's defaults.
-const LDAP_DEFAULTS: [(&str, &str); 6] = [
-    ("LOGINNAMEATTRIBUTE", "uid"),
-    ("LDAPSEARCHFILTER", "(uid=*)(objectClass=inetOrgPerson)"),
-    ("LDAPFILTER", "(&(uid=%s)(objectClass=inetOrgPerson))"),
-    ("UIDTYPE", "entryUUID"),
-    (
-        "USERINFO",
-        "username = uid\nsurname = sn\ngivenname = givenName\nemail = mail\nphone = telephoneNumber\nmobile = mobile",
-    ),
-    ("TIMEOUT", "5"),
-];
-/// Defaults for Active Directory, which override the generic LDAP defaults.
-const AD_DEFAULTS: [(&str, &str); 5] = [
-    ("LOGINNAMEATTRIBUTE", "sAMAccountName"),
-    ("LDAPSEARCHFILTER", "(sAMAccountName=*)(objectClass=user)"),
-    ("LDAPFILTER", "(&(sAMAccountName=%s)(objectClass=user))"),
-    ("UIDTYPE", "objectGUID"),
-    (
-        "USERINFO",
-        "username = sAMAccountName\nsurname = sn\ngivenname = givenName\nemail = mail\nphone = telephoneNumber\nmobile = mobile",
-    ),
-];
-const SQL_DEFAULTS: [(&str, &str); 4] = [
-    ("Driver", "postgresql"),
-    ("Table", "users"),
-    (
-        "Map",
-        "userid = id\nusername = username\npassword = password\nsurname = surname\ngivenname = givenname\nemail = email\nphone = phone\nmobile = mobile",
-    ),
-    ("Limit", "0"),
-];
+/// Imported users and local administrators have no parameters that a person sets.
+const fn with_parameters(kind: ResolverType) -> Option<resolver_type::ResolverType> {
+    Some(match kind {
+        ResolverType::ActiveDirectory => resolver_type::ResolverType::Ad,
+        ResolverType::Directory => resolver_type::ResolverType::Ldap,
+        ResolverType::Database => resolver_type::ResolverType::Sql,
+        ResolverType::Entra => resolver_type::ResolverType::Entra,
+        ResolverType::Scim => resolver_type::ResolverType::Scim,
+        ResolverType::File => resolver_type::ResolverType::Passwd,
+        ResolverType::Imported | ResolverType::Administrators => return None,
+    })
+}
 
-/// Returns the form fields for a resolver type. The types for imported users and local administrators have none.
-pub(crate) const fn fields_of(kind: ResolverType) -> &'static [Field] {
-    match kind {
-        ResolverType::ActiveDirectory | ResolverType::Directory => resolver::fields(ResolverKind::Ldap),
-        ResolverType::Database => resolver::fields(ResolverKind::Sql),
-        ResolverType::Entra => resolver::fields(ResolverKind::Entra),
-        ResolverType::Scim => resolver::fields(ResolverKind::Scim),
-        ResolverType::File => resolver::fields(ResolverKind::Passwd),
-        ResolverType::Imported | ResolverType::Administrators => &[],
-    }
+pub(crate) fn fields_of(kind: ResolverType) -> &'static [Field] {
+    with_parameters(kind).map_or(&[], |chosen| resolver::fields(chosen.kind()))
 }
 
 fn keys_of_type(value_type: FieldType) -> impl Iterator<Item = &'static str> {
@@ -73,14 +46,8 @@ fn is_mapping(name: &str) -> bool {
 }
 
 /// Returns the `type` parameter for `system/setResolver`.
-pub(crate) const fn type_name(kind: ResolverType) -> &'static str {
-    match kind {
-        ResolverType::ActiveDirectory | ResolverType::Directory => "ldapresolver",
-        ResolverType::Database | ResolverType::Imported | ResolverType::Administrators => "sqlresolver",
-        ResolverType::File => "passwdresolver",
-        ResolverType::Entra => "entraresolver",
-        ResolverType::Scim => "scimresolver",
-    }
+pub(crate) fn type_name(kind: ResolverType) -> &'static str {
+    resolver_name::type_name(with_parameters(kind).map_or(ResolverKind::Sql, |chosen| chosen.kind()))
 }
 
 pub(crate) fn kind(view: &ResolverView) -> ResolverType {
@@ -107,30 +74,25 @@ pub(crate) fn location(view: &ResolverView) -> String {
 }
 
 pub(crate) fn preset(kind: ResolverType) -> FieldValues {
-    let owned = |pairs: &[(&str, &str)]| -> FieldValues {
-        pairs.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect()
-    };
-    match kind {
-        ResolverType::Directory => owned(&LDAP_DEFAULTS),
-        ResolverType::ActiveDirectory => {
-            let mut all = owned(&LDAP_DEFAULTS);
-            all.extend(owned(&AD_DEFAULTS));
-            all
-        }
-        ResolverType::Database => owned(&SQL_DEFAULTS),
-        ResolverType::Entra => owned(&resolver::ENTRA_GLOBAL_CLOUD),
-        ResolverType::Scim | ResolverType::File | ResolverType::Imported | ResolverType::Administrators => {
-            FieldValues::new()
-        }
+    let mut values = with_parameters(kind).map(|chosen| shown(&chosen.preset())).unwrap_or_default();
+    if kind == ResolverType::Database {
+        values.extend(
+            [("Driver", "postgresql"), ("Table", "users")].map(|(name, text)| (name.into(), text.into())),
+        );
     }
+    values
 }
 
 pub(crate) fn stored_values(view: &ResolverView) -> FieldValues {
+    shown(&view.data)
+}
+
+fn shown(parameters: &FieldValues) -> FieldValues {
     let display_field = |(name, text): (&String, &String)| {
         let text = if is_mapping(name) { format_mapping(text) } else { text.clone() };
         (name.clone(), text)
     };
-    view.data.iter().filter(|(name, _)| !is_secret(name)).map(display_field).collect()
+    parameters.iter().filter(|(name, _)| !is_secret(name)).map(display_field).collect()
 }
 
 /// Overwrites `values` with the submitted form values, except for secrets.

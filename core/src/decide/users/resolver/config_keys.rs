@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::decide::directory::{resolver_history, subject};
 use crate::decision::{Refusal, Stop};
 use crate::record::{Parameter, ResolverKind, ResolverV1, key};
-use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, spec};
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, kind_named, spec};
 use crate::secret::{Purpose, constant_time_eq};
 use crate::settings::masking::{Syntax, unmask};
 use crate::settings::stored_key;
@@ -35,7 +35,7 @@ impl ResolverField {
     pub(crate) fn parse(key: &str) -> Option<Self> {
         let mut parts = stored_key(key).split('.');
         let (kind, parameter, name) = (parts.next()?, parts.next()?, parts.next()?);
-        let kind = KINDS.iter().find(|known| known.1 == kind)?.0;
+        let kind = kind_named(kind)?;
         parts.next().is_none().then(|| Self { kind, parameter: parameter.into(), name: name.into() })
     }
 

@@ -24,7 +24,7 @@ use crate::policy::condition::user::with_resolver_renamed;
 use crate::record::{Key, Parameter, PolicyV1, RealmV1, ResolverKind, ResolverV1, key};
 use crate::resolver::failure::ResolverFailure;
 use crate::resolver::resolver_name::{
-    KINDS, LOCAL_ADMIN_RESOLVER, ResolverRef, is_active_directory, name_of,
+    LOCAL_ADMIN_RESOLVER, ResolverRef, is_active_directory, kind_named, name_of,
 };
 use crate::settings::masking::{secret_required, unmask};
 use crate::settings::organizations::organization_key;
@@ -126,8 +126,7 @@ impl SetResolver {
 
     pub(super) fn parse_kind(&self) -> Result<ResolverKind, Refusal> {
         let requested = required(self.kind.as_deref(), "type")?;
-        let known = KINDS.iter().find(|known| known.1 == requested).map(|known| known.0);
-        known.ok_or_else(|| {
+        kind_named(requested).ok_or_else(|| {
             Refusal::Invalid(format!("unknown resolver type '{requested}'").into()).about("type")
         })
     }
