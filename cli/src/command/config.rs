@@ -53,7 +53,9 @@ pub(crate) enum Config {
         after_help = "Examples:\n  tessera config rollback 8 --dry-run\n  tessera config rollback --undo 12"
     )]
     Rollback(history::Rollback),
-    /// Print the whole configuration as TOML, with secrets masked.
+    /// Print what differs from the defaults as TOML, with secrets masked.
+    ///
+    /// `--json` prints the whole configuration instead, with the API's names, and with roles as policies.
     #[command(after_help = "Example:\n  tessera config export > tessera.toml")]
     Export,
     /// Apply a configuration file in one transaction.

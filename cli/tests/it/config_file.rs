@@ -8,7 +8,29 @@ use crate::dev_cluster::DevCluster;
 use crate::policies::{OTPS, SEED, USERS};
 use crate::support::{TIMEOUT_ARG, stderr, stdout, tessera};
 
-const MANUAL: &str = include_str!("../../../docs/guides/config-file.md");
+/// The example of 0.4.0's guide.
+const EXAMPLE: &str = r#"
+[settings]
+DefaultRealm = "office"
+DefaultMaxFailCount = 5
+
+[resolvers.staff]
+type = "passwdresolver"
+fileName = "staff"
+content = { from_file = "users" }
+
+[realms.office]
+resolvers = ["staff"]
+
+[radius_clients.vpn]
+addresses = ["192.0.2.10"]
+secret = { from_env = "VPN_SECRET" }
+
+[applications.vpn]
+type = "radius"
+realm = "office"
+radius_clients = ["vpn"]
+"#;
 /// The provider's `config` is JSON, because TOML cannot express null. The application admits `tessera token check`.
 const ADDITIONS: &str = r#"
 [applications.linotp]
@@ -39,8 +61,7 @@ fn a_file_is_applied_exported_and_rolled_back() {
     write(&path, "[settings]\nvault = hush").unwrap();
     let error = apply("--prune", secret).unwrap_err();
     assert!(error.contains("line 2") && !error.contains("hush"), "{error}");
-    let example = MANUAL.split("```").find_map(|block| block.strip_prefix("toml")).unwrap();
-    write(&path, [example, ADDITIONS].concat()).unwrap();
+    write(&path, [EXAMPLE, ADDITIONS].concat()).unwrap();
     assert!(apply("--prune", secret).unwrap_err().contains("resolvers.staff.content: failed to read"));
     write(temp.path().join("users"), USERS).unwrap();
     assert!(apply("--prune", "").unwrap_err().contains("VPN_SECRET is empty"));
@@ -50,7 +71,7 @@ fn a_file_is_applied_exported_and_rolled_back() {
 
     // This is what `tessera config export > site.toml` writes in Windows PowerShell.
     let exported = format!("\u{feff}{}", run("config export").replace('\n', "\r\n"));
-    assert!(!exported.contains("hush"));
+    assert!(exported.contains(r#"type = "passwd""#) && !exported.contains("hush"), "{exported}");
     write(&path, exported.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>()).unwrap();
     assert!(apply("--prune", "").unwrap().starts_with("no changes"));
 

@@ -47,9 +47,13 @@ operation!(RollbackConfig, Route::post("/system/config/rollback").listing(), Con
 
 /// Returns the whole configuration, with secrets masked.
 ///
-/// The value has the structure of the file that `tessera config export` writes.
+/// The value has the structure of a configuration file.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct ExportConfig;
+pub struct ExportConfig {
+    /// Use the commands' words and leave out defaults, as `tessera config export` does.
+    #[serde(default)]
+    pub short: bool,
+}
 
 operation!(ExportConfig, Route::get("/system/config/export"), serde_json::Value);
 
@@ -65,7 +69,7 @@ pub struct ApplyConfig {
     ///
     /// Pruning keeps the admin realm, `site_name`, the choice of default realm and providers, imported resolvers, and the
     /// settings that say how long data is kept. It also keeps roles, administrators' exemptions, the portal's policy and
-    /// the passkey domain, unless the file has a policy of the same kind, as an export does.
+    /// the passkey domain, unless the file has `[roles]` or a policy of the same kind, as an export does.
     #[serde(default)]
     #[arg(long)]
     pub prune: bool,

@@ -43,7 +43,7 @@ pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
     }
     let has_directory = configuration.admin_resolvers().len() > 1;
     if logins.len() > 1 || has_directory {
-        keep_existing_permissions(cx, None);
+        keep_existing_permissions(cx, |_| true);
     }
     let was_asked = was_required
         || policies

@@ -9,6 +9,7 @@ mod safeguards;
 mod settings;
 mod strict;
 mod typed_settings;
+mod words;
 
 use serde_json::{Value, json};
 use tessera_core::configuration::Configuration;

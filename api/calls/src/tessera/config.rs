@@ -7,8 +7,8 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::config_params::{audit_action, rollback_target};
 use tessera_api_ops::impact;
 use tessera_core::decide::config::{
-    ApplyConfig, ChangeOptions, ChangeReport, ChangeSummary, DiffConfig, ExportConfig, ItemDiff,
-    ListConfigHistory, RollbackConfig,
+    ApplyConfig, ChangeOptions, ChangeReport, ChangeSummary, DiffConfig, ExportConfig, ExportShortConfig,
+    ItemDiff, ListConfigHistory, RollbackConfig,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
@@ -82,8 +82,12 @@ pub(crate) async fn rollback(
     Ok(report(changes, options.dry_run, impact.as_ref().map(impact::reply)))
 }
 
-pub(crate) async fn export(call: Call, _: proto::ExportConfig) -> Result<Reply, Failure> {
-    Ok(reply::value(call.run(ExportConfig).await?))
+pub(crate) async fn export(call: Call, request: proto::ExportConfig) -> Result<Reply, Failure> {
+    Ok(reply::value(if request.short {
+        call.run(ExportShortConfig).await?
+    } else {
+        call.run(ExportConfig).await?
+    }))
 }
 
 pub(crate) async fn apply(

@@ -7,12 +7,13 @@ use tessera_client::{ApplyConfig, ExportConfig};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
-use serde_json::{Map, Number, Value};
+use serde_json::{Number, Value};
 use tessera_client::Client;
 use tessera_core::decide::system::policy::SIGN_IN_WARNING;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::user_input::trim_secret_line;
 use toml::de::{DeTable, DeValue};
+use toml_writer::ToTomlKey as _;
 
 use super::changes::print_report;
 use crate::command::prompt;
@@ -32,26 +33,49 @@ const HEADER: &str = r#"# Tessera configuration. Apply it with `tessera config a
 "#;
 
 pub(super) async fn export(client: &Client, format: Format) -> anyhow::Result<()> {
-    let mut document = client.run(&ExportConfig).await?;
     if matches!(format, Format::Json) {
-        return output::json(&document);
+        return output::json(&client.run(&ExportConfig { short: false }).await?);
     }
-    // A provider's settings may contain what TOML lacks, such as null. They then become a JSON string.
-    for field in members(&mut document).flat_map(members).flat_map(members) {
-        if !fits_toml(field) {
-            *field = field.to_string().into();
-        }
-    }
-    let text = toml::to_string(&document).context("failed to convert the configuration to TOML")?;
+    let text = to_toml(&client.run(&ExportConfig { short: true }).await?)
+        .context("failed to convert the configuration to TOML")?;
     // A full disk must be an error, because pruning with a truncated file would delete items.
     let mut stdout = std::io::stdout().lock();
-    write!(stdout, "{HEADER}\n{text}")
+    write!(stdout, "{HEADER}{text}")
         .and_then(|()| stdout.flush())
         .context("failed to write the configuration")
 }
 
-fn members(value: &mut Value) -> impl Iterator<Item = &mut Value> {
-    value.as_object_mut().into_iter().flat_map(Map::values_mut)
+/// Gives each item one table, and each field one line. `toml::to_string` would spend a table on every group and holder.
+fn to_toml(document: &Value) -> anyhow::Result<String> {
+    let mut text = String::new();
+    for (section, items) in members(document) {
+        let (tables, values): (Vec<_>, Vec<_>) = members(items).partition(|(_, item)| item.is_object());
+        if !values.is_empty() {
+            text += &toml_table(&section.to_toml_key(), values)?;
+        }
+        for (name, fields) in tables {
+            text += &toml_table(
+                &format!("{}.{}", section.to_toml_key(), name.to_toml_key()),
+                members(fields).collect(),
+            )?;
+        }
+    }
+    Ok(text)
+}
+
+fn toml_table(path: &str, mut fields: Vec<(&String, &Value)>) -> anyhow::Result<String> {
+    fields.sort_by_key(|(name, _)| *name != "type");
+    let mut text = format!("\n[{path}]\n");
+    for (name, value) in fields {
+        // A provider's settings may contain what TOML lacks, such as null. They then become a JSON string.
+        let value = if fits_toml(value) { toml::Value::try_from(value)? } else { value.to_string().into() };
+        text += &format!("{} = {value}\n", name.to_toml_key());
+    }
+    Ok(text)
+}
+
+fn members(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    value.as_object().into_iter().flatten()
 }
 
 fn fits_toml(value: &Value) -> bool {
@@ -211,6 +235,21 @@ mod tests {
         for number in ["nan", "-inf", "1e999", "9223372036854775808"] {
             assert!(setting(number).is_err(), "{number}");
         }
+    }
+
+    #[test]
+    fn an_export_has_one_line_for_each_field_and_is_read_back() {
+        let document = serde_json::json!({
+            "resolvers": { "a b": { "map": { "e.mail": "mail" }, "type": "ldap" } },
+            "roles": { "owner": ["olga", { "group": "it", "resolver": "staff" }] },
+            "settings": { "a": { "type": "password", "value": "x\r\n\"y\"" }, "totp.timeStep": "60" },
+        });
+        let text = to_toml(&document).unwrap();
+        assert!(
+            text.starts_with("\n[resolvers.\"a b\"]\ntype = \"ldap\"\nmap = { \"e.mail\" = \"mail\" }\n"),
+            "{text}"
+        );
+        assert_eq!(parse(&text, Path::new("")).unwrap(), document);
     }
 
     #[test]

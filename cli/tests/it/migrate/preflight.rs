@@ -69,7 +69,7 @@ async fn check_names_everything_that_stops_a_run() {
     let old = &migration.old;
     old.replace(sample_file("stores/users.passwd").to_str().unwrap(), &old.path("missing")).await;
     old.execute("DROP TABLE members").await;
-    let before = migration.client.run(&tessera_client::ExportConfig).await.unwrap();
+    let before = migration.client.run(&tessera_client::ExportConfig { short: false }).await.unwrap();
     for command in ["check", "run"] {
         let (output, error) = migration.migrate(&[command, "--accept=all"]);
         let error = error.unwrap();
@@ -77,7 +77,10 @@ async fn check_names_everything_that_stops_a_run() {
             assert!(error.contains(&format!("the resolver {name} does not work")), "{error}");
             assert!(left_out(&output, "resolver").contains(&name), "{output:#}");
         }
-        assert_eq!(migration.client.run(&tessera_client::ExportConfig).await.unwrap(), before);
+        assert_eq!(
+            migration.client.run(&tessera_client::ExportConfig { short: false }).await.unwrap(),
+            before
+        );
     }
     std::fs::write(old.path("missing"), "yves:$y$j9T$salt$checksum:1:1:\nroot:x:0:0:\n").unwrap();
     let (output, _) = migration.migrate(&["check"]);

@@ -1,7 +1,7 @@
 //! Assigns, lists and removes [roles](crate::policy::role).
 
 pub(crate) mod bindings;
-mod groups;
+pub(crate) mod groups;
 pub(crate) mod holder_status;
 mod list;
 mod params;
@@ -81,11 +81,11 @@ impl Request for RemoveRole {
 }
 
 /// Lets a resolver's users sign in. Fails if hand-written policies would give permissions to users without a role.
-fn add_to_admin_realm(cx: &mut Context<'_>, resolver: &str) -> Result<(), Stop> {
+pub(crate) fn add_to_admin_realm(cx: &mut Context<'_>, resolver: &str) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let spec = params::find_resolver(&configuration, resolver)?;
-    let name = RealmName::from(ADMIN_REALM);
-    let mut realm = configuration.realms.get(&name).cloned().unwrap_or_default();
+    let key = key::Realm(RealmName::from(ADMIN_REALM));
+    let mut realm = cx.view.get(&key).unwrap_or_default();
     if realm.resolvers.contains(&spec) {
         return Ok(());
     }
@@ -102,7 +102,7 @@ fn add_to_admin_realm(cx: &mut Context<'_>, resolver: &str) -> Result<(), Stop> 
         }
     }
     Arc::make_mut(&mut realm).resolvers.push(spec);
-    cx.view.put(key::Realm(name), realm);
+    cx.view.put(key, realm);
     cx.note(&format!("resolver {resolver} added to the admin realm"));
     Ok(())
 }

@@ -25,7 +25,7 @@ pub const KEY_CHECK: &str = "key-check";
 const KEY_CHECK_TEXT: &[u8] = b"tessera";
 
 /// Entries that LinOTP's clients expect besides the settings.
-const LINOTP_ENTRIES: [(&str, &str); 3] = [
+pub(crate) const LINOTP_ENTRIES: [(&str, &str); 3] = [
     ("EmailProvider", "linotp.provider.emailprovider.SMTPEmailProvider"),
     ("SMSProvider", "smsprovider.HttpSMSProvider.HttpSMSProvider"),
     ("sql_data_model_version", "4.0.0.0"),

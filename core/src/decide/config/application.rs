@@ -1,6 +1,7 @@
 //! Applications as items.
 //!
-//! The history lists the IDs of keys, but no file or rollback changes a key, so neither can revive a revoked one.
+//! The history lists the IDs of keys, but a rollback changes none, and a file sets only the key of an application that it
+//! creates. So neither can revive a revoked one.
 
 use std::sync::Arc;
 
@@ -90,7 +91,7 @@ fn warning_text(id: &ItemId, kind: ApplicationKind, warning: &ApplicationWarning
     Some(match warning.kind {
         WarningKind::NoConnection if kind == ApplicationKind::Radius => format!("{id} has no RADIUS client"),
         WarningKind::NoConnection => {
-            format!("{id} has no key; add one separately, because files and rollbacks never set keys")
+            format!("{id} has no key; add one with `tessera app key add`")
         }
         WarningKind::Problem | WarningKind::RenamedGroup { .. } => format!("{id}: {}", warning.message),
         WarningKind::Reminder => return None,

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value};
 
 use super::item::{Item, ItemId, Kind, Targets};
+use super::{roles, self_enrollment};
+use crate::configuration::Configuration;
 use crate::decision::Refusal;
 use crate::settings::retired::is_retired;
 use crate::settings::{is_always_secret, stored_key};
@@ -15,7 +17,42 @@ const BYTES_MAX: usize = 2 * 1024 * 1024;
 const ITEMS_MAX: usize = 10_000;
 const NAME_BYTES_MAX: usize = 255;
 
-pub(super) fn render(items: impl Iterator<Item = (ItemId, Item)>) -> Value {
+const ROLES: &str = "roles";
+const SELF_ENROLLMENT: &str = "self_enrollment";
+
+/// A file, whose items may still be in the commands' words.
+pub(super) struct Document {
+    pub(super) targets: Targets,
+    pub(super) roles: Vec<roles::Entry>,
+}
+
+/// Renders items in the commands' words, without those that other parts of the file imply.
+pub(super) fn render_short(configuration: &Configuration, mut items: BTreeMap<ItemId, Item>) -> Value {
+    let tables = [
+        (ROLES, roles::take(configuration, &mut items)),
+        (SELF_ENROLLMENT, self_enrollment::take(&mut items)),
+    ];
+    let values = items.iter().filter(|(_, item)| item.0.len() == 1 && item.has("value"));
+    for (id, name) in Vec::from_iter(values.map(|(id, item)| (id.clone(), item.text("value")))) {
+        let default_of =
+            Kind::all().find(|kind| id.kind == Kind::Setting && kind.default_setting() == Some(&id.name));
+        let kind = default_of.or((id.kind == Kind::Alias).then_some(Kind::Realm));
+        let Some(Item(fields)) = kind.and_then(|kind| items.get_mut(&ItemId::new(kind, &name))) else {
+            continue;
+        };
+        if default_of.is_some() {
+            fields.insert("default".to_owned(), true.into());
+        } else if let Value::Array(aliases) = fields.entry("aliases").or_insert(Value::Array(Vec::new())) {
+            aliases.push(id.name.as_str().into());
+        }
+        items.remove(&id);
+    }
+    let mut sections = render(items);
+    sections.extend(tables.into_iter().filter_map(|(name, table)| Some((name.to_owned(), table?))));
+    sections.into()
+}
+
+pub(super) fn render(items: BTreeMap<ItemId, Item>) -> Map<String, Value> {
     let mut sections: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();
     for (id, Item(fields)) in items {
         let only_value = fields.get("value").filter(|_| fields.len() == 1).cloned();
@@ -27,24 +64,26 @@ pub(super) fn render(items: impl Iterator<Item = (ItemId, Item)>) -> Value {
             .or_default()
             .insert(name, only_value.unwrap_or(Value::Object(fields)));
     }
-    Value::from_iter(sections)
+    sections.into_iter().map(|(name, items)| (name.to_owned(), items.into())).collect()
 }
 
-pub(super) fn parse(text: &str) -> Result<Targets, Refusal> {
+pub(super) fn parse(text: &str) -> Result<Document, Refusal> {
     if text.len() > BYTES_MAX {
         return Err(Refusal::Invalid("the configuration must not exceed 2 MiB".into()));
     }
     // serde's own message could quote a secret.
-    let sections: Map<String, Value> = serde_json::from_str(text).map_err(|error| {
+    let mut sections: Map<String, Value> = serde_json::from_str(text).map_err(|error| {
         Refusal::invalid(
             "file",
             format!("expected a JSON object (line {}, column {})", error.line(), error.column()),
         )
     })?;
+    let roles = sections.remove(ROLES).map(roles::parse).transpose()?.unwrap_or_default();
+    let self_enrollment = sections.remove(SELF_ENROLLMENT);
     let mut targets = Targets::new();
     for (section, items) in sections {
         let Some(kind) = Kind::all().find(|kind| kind.section() == section) else {
-            let known: Vec<&str> = Kind::all().map(Kind::section).collect();
+            let known: Vec<&str> = Kind::all().map(Kind::section).chain([ROLES, SELF_ENROLLMENT]).collect();
             return Err(Refusal::Invalid(
                 format!("unknown section '{section}'; expected {}", known.join(", ")).into(),
             ));
@@ -56,7 +95,15 @@ pub(super) fn parse(text: &str) -> Result<Targets, Refusal> {
             add(&mut targets, kind, &name, value)?;
         }
     }
-    Ok(targets)
+    if let Some(table) = self_enrollment {
+        self_enrollment::add(&mut targets, &table)?;
+    }
+    if targets.len() + roles.len() > ITEMS_MAX {
+        return Err(Refusal::Invalid(
+            format!("the configuration must not have more than {ITEMS_MAX} items").into(),
+        ));
+    }
+    Ok(Document { targets, roles })
 }
 
 fn add(targets: &mut Targets, kind: Kind, name: &str, value: Value) -> Result<(), Refusal> {
@@ -88,19 +135,24 @@ fn add(targets: &mut Targets, kind: Kind, name: &str, value: Value) -> Result<()
     } else {
         ItemId::new(kind, if kind == Kind::Setting { stored_key(name) } else { name.trim() })
     };
-    if kind == Kind::Setting && is_retired(name) {
-        return Err(invalid("this setting no longer exists; delete it from the file"));
-    }
-    if id.is_internal() {
+    let mut item = parse_provider_config(Item(fields));
+    if id.is_internal() && !is_retired(&id.name) {
         return Err(invalid("Tessera maintains this item itself"));
     }
-    if targets.insert(id, Some(parse_provider_config(Item(fields)))).is_some() {
-        return Err(invalid("defined twice"));
+    if let Some(setting) = kind.default_setting() {
+        if item.flag("default", false).map_err(|error| invalid(&error.to_string()))? {
+            add(targets, Kind::Setting, setting, id.name.as_str().into())?;
+        }
+        item.0.remove("default");
     }
-    if targets.len() > ITEMS_MAX {
-        return Err(Refusal::Invalid(
-            format!("the configuration must not have more than {ITEMS_MAX} items").into(),
-        ));
+    if kind == Kind::Realm {
+        for alias in item.text("aliases").split(',').map(str::trim).filter(|alias| !alias.is_empty()) {
+            add(targets, Kind::Alias, alias, id.name.as_str().into())?;
+        }
+        item.0.remove("aliases");
+    }
+    if targets.insert(id, Some(item)).is_some() {
+        return Err(invalid("defined twice"));
     }
     Ok(())
 }

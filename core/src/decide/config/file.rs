@@ -1,24 +1,28 @@
 //! `config/export` and `config/apply`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
 use super::application::take_keys;
 use super::describe::{USER_COUNT, USER_DIGEST, current, is_imported};
-use super::document;
+use super::document::{self, Document};
 use super::item::{Item, ItemId, Kind};
 use super::masking::masked;
 use super::prune::add_removals;
-use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX};
+use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX, name_item};
+use super::words;
 use crate::context::{Context, Request};
-use crate::decision::Stop;
+use crate::decide::admins::roles::store::keep_existing_permissions;
+use crate::decide::cluster::bootstrap::LINOTP_ENTRIES;
 use crate::decision::facts::is_api_key;
+use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
 use crate::record::IndexKey;
 use crate::secret::SecretText;
 use crate::settings;
+use crate::settings::retired::is_retired;
 
 /// Returns the whole configuration, with secrets masked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,16 +35,43 @@ impl Request for ExportConfig {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Value, Stop> {
         cx.audit.success = true;
-        Ok(document::render(all_items(cx).into_iter().map(|(id, item)| {
-            let mut item = masked(&id, &item);
-            take_keys(&id, &mut item);
-            if is_imported(&id, &item) {
-                item.0.remove(USER_COUNT);
-                item.0.remove(USER_DIGEST);
-            }
-            (id, item)
-        })))
+        let items = all_items(cx).into_iter().map(|(id, item)| (id.clone(), exported(&id, &item)));
+        Ok(document::render(items.collect()).into())
     }
+}
+
+/// Like [`ExportConfig`], but in the commands' words and without defaults.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ExportShortConfig;
+
+impl Request for ExportShortConfig {
+    type Reply = Value;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Value, Stop> {
+        cx.audit.success = true;
+        let mut items = BTreeMap::new();
+        for (id, item) in all_items(cx) {
+            let item = exported(&id, &item);
+            let is_initial =
+                id.kind == Kind::Setting && LINOTP_ENTRIES.contains(&(&id.name, &item.text("value")));
+            if !is_initial && !id.has_default(&item) {
+                items.insert(id.clone(), words::shorten(&id, item));
+            }
+        }
+        Ok(document::render_short(&cx.view.configuration(), items))
+    }
+}
+
+fn exported(id: &ItemId, item: &Item) -> Item {
+    let mut item = masked(id, item);
+    take_keys(id, &mut item);
+    if is_imported(id, &item) {
+        item.0.remove(USER_COUNT);
+        item.0.remove(USER_DIGEST);
+    }
+    item
 }
 
 fn all_items(cx: &mut Context<'_>) -> Vec<(ItemId, Item)> {
@@ -55,7 +86,7 @@ fn all_items(cx: &mut Context<'_>) -> Vec<(ItemId, Item)> {
 /// Creates or replaces the items of a document in one transaction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ApplyConfig {
-    /// JSON, in the form that [`ExportConfig`] returns.
+    /// JSON, in the form that [`ExportConfig`] or [`ExportShortConfig`] returns.
     pub document: SecretText,
     /// Also removes the items that the document lacks.
     pub prune: bool,
@@ -70,22 +101,53 @@ impl Request for ApplyConfig {
     const QUESTIONS_MAX: usize = QUESTIONS_MAX;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeReport, Stop> {
-        let mut plan = Plan { targets: document::parse(self.document.expose())?, ..Plan::default() };
+        let Document { targets, roles } = document::parse(self.document.expose())?;
+        let mut plan = Plan { roles, ..Plan::default() };
+        for (id, item) in targets {
+            match item {
+                Some(item) => {
+                    self.add(cx, &mut plan, &id, item).map_err(|refusal| name_item(&id, refusal.into()))?
+                }
+                None => drop(plan.targets.insert(id, None)),
+            }
+        }
+        // Without its role, the API key that applies the file could not apply the next one.
+        let caller = cx.facts.caller.administrator.as_ref().filter(|caller| is_api_key(caller));
+        let caller = caller.map(|key| Holder::ApiKey(key.login.clone()));
+        let configuration = cx.view.configuration();
         if self.prune {
-            add_removals(&mut plan.targets, prunable_items(cx))?;
+            let mut items = all_items(cx);
+            for policy in caller.iter().flat_map(|key| configuration.policies.for_holder(key)) {
+                items.retain(|(id, _)| id.kind != Kind::Policy || id.name != policy.name.as_str());
+            }
+            add_removals(&mut plan.targets, !plan.roles.is_empty(), items)?;
+        }
+        // As with the command, a cluster's first roles take nothing from those who have none.
+        if !plan.roles.is_empty() && !configuration.policies.has_roles() {
+            keep_existing_permissions(cx, |holder| !self.prune || caller.as_ref() == Some(holder));
         }
         plan.execute(cx, self.options)
     }
 }
 
-/// Leaves out the role of the API key that applies the file, without which it could not apply the next one.
-fn prunable_items(cx: &mut Context<'_>) -> Vec<(ItemId, Item)> {
-    let (mut items, configuration) = (all_items(cx), cx.view.configuration());
-    if let Some(key) = cx.facts.caller.administrator.as_ref().filter(|caller| is_api_key(caller)) {
-        let holder = Holder::ApiKey(key.login.clone());
-        for policy in configuration.policies.for_holder(&holder) {
-            items.retain(|(id, _)| id.kind != Kind::Policy || id.name != policy.name.as_str());
+impl ApplyConfig {
+    fn add(&self, cx: &mut Context<'_>, plan: &mut Plan, id: &ItemId, mut item: Item) -> Result<(), Refusal> {
+        if id.kind == Kind::Setting && is_retired(&id.name) {
+            // Earlier releases exported what now always applies. Pruning with their files would undo the upgrade.
+            return if item.text("value") == "True" && !self.prune {
+                Ok(())
+            } else {
+                Err(Refusal::Invalid("this setting no longer exists; delete it from the file".into()))
+            };
         }
+        if id.kind == Kind::Application && item.has("secret") {
+            plan.keys.push((id.clone(), SecretText::new(item.text("secret"))));
+            item.0.remove("secret");
+        }
+        // The short form forgets spellings, such as the spaces in a mapping, which must not count as changes.
+        let stored = current(cx, id).map(|stored| exported(id, &stored));
+        let unchanged = stored.filter(|stored| words::shorten(id, stored.clone()) == item);
+        plan.targets.insert(id.clone(), Some(unchanged.map_or_else(|| words::expand(id, item), Ok)?));
+        Ok(())
     }
-    items
 }

@@ -1,4 +1,4 @@
-//! Items: configuration records in the form that they have in a file.
+//! Items: configuration records as tables of fields.
 
 use crate::operation;
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use crate::configuration::ALIAS_PREFIX;
 use crate::configuration::fields::resolver::implied_values;
 use crate::decision::Refusal;
 use crate::record::{Channel, Key, ResolverKind};
-use crate::resolver::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER};
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, kind_named};
 use crate::settings::retired::is_retired;
 use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, find};
 
@@ -43,6 +43,14 @@ impl Kind {
             Self::Application,
         ];
         others.into_iter().chain(Channel::ALL.map(Self::Provider))
+    }
+
+    /// Returns the setting that names the default among these items.
+    pub(super) fn default_setting(self) -> Option<&'static str> {
+        if let Self::Provider(channel) = self {
+            return Some(channel.default_provider_key());
+        }
+        (self == Self::Realm).then_some(DEFAULT_REALM)
     }
 
     /// Returns the table that holds these items in a file.
@@ -129,6 +137,11 @@ impl ItemId {
         (self.kind == Kind::Setting).then(|| Item::default().with("value", spec.default))
     }
 
+    /// Returns true for a listed setting whose value is its default.
+    pub(super) fn has_default(&self, item: &Item) -> bool {
+        self.default_item().is_some_and(|default| default.text("value") == item.text("value"))
+    }
+
     /// Returns true for the settings that say how long data is kept.
     pub(super) fn is_retention(&self) -> bool {
         self.kind == Kind::Setting && find(&self.name).is_some_and(|spec| spec.is_retention)
@@ -136,8 +149,7 @@ impl ItemId {
 
     /// Returns true for the settings that name the default realm and the default providers.
     pub(super) fn selects_default(&self) -> bool {
-        let is_provider = Channel::ALL.iter().any(|channel| channel.default_provider_key() == self.name);
-        self.kind == Kind::Setting && (is_provider || self.name == DEFAULT_REALM)
+        self.kind == Kind::Setting && Kind::all().any(|kind| kind.default_setting() == Some(&self.name))
     }
 }
 
@@ -155,8 +167,7 @@ pub(super) struct Item(pub(super) Map<String, Value>);
 pub(super) type Targets = BTreeMap<ItemId, Option<Item>>;
 
 pub(super) fn resolver_kind(item: &Item) -> Option<ResolverKind> {
-    let name = item.text("type");
-    KINDS.iter().find(|known| known.1 == name).map(|known| known.0)
+    kind_named(&item.text("type"))
 }
 
 impl Item {

@@ -43,23 +43,26 @@ pub(super) fn purpose(id: &ItemId, item: &Item) -> Option<Purpose> {
     }
 }
 
-pub(super) fn add_removals(targets: &mut Targets, stored: Vec<(ItemId, Item)>) -> Result<(), Refusal> {
-    if targets.is_empty() {
+/// `has_roles` says whether the file has a `[roles]` table, which is written after the removals.
+pub(super) fn add_removals(
+    targets: &mut Targets,
+    has_roles: bool,
+    stored: Vec<(ItemId, Item)>,
+) -> Result<(), Refusal> {
+    if targets.is_empty() && !has_roles {
         return Err(Refusal::Invalid(
             "the file is empty, so pruning would remove the whole configuration".into(),
         ));
     }
-    let managed: BTreeSet<Purpose> =
-        targets.iter().filter_map(|(id, item)| purpose(id, item.as_ref()?)).collect();
+    let purposes = targets.iter().filter_map(|(id, item)| purpose(id, item.as_ref()?));
+    let managed: BTreeSet<Purpose> = purposes.chain(has_roles.then_some(Purpose::Role)).collect();
     for (id, item) in stored {
         let is_unmanaged =
             purpose(&id, &item).filter(|purpose| !managed.contains(purpose)).is_some_and(|purpose| {
                 matches!(purpose, Purpose::Role | Purpose::Exemption)
                     || [PORTAL_POLICY, "self_enrollment_passkeys"].contains(&id.name.as_str())
             });
-        let has_default =
-            id.default_item().is_some_and(|default| default.text("value") == item.text("value"));
-        if !(is_unmanaged || has_default || is_built_in(&id) || id.is_retention()) {
+        if !(is_unmanaged || id.has_default(&item) || is_built_in(&id) || id.is_retention()) {
             targets.entry(id).or_default();
         }
     }

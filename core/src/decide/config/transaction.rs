@@ -4,6 +4,7 @@
 //! the configuration from before the change.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::sync::Arc;
 pub use tessera_proto::ChangeOptions;
 
@@ -13,7 +14,7 @@ use super::describe::{current, is_imported, pending_writes};
 use super::diff::{ItemDiff, diff};
 use super::item::{Item, ItemChange, ItemId, Kind, Targets};
 use super::masking::masked;
-use super::{application, history, safety, write};
+use super::{application, history, roles, safety, write};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::admins::roles::holder_status::ended_role_warnings;
@@ -28,6 +29,7 @@ use crate::decide::system::strict::{check_aliases, check_swaps};
 use crate::decision::facts::{LongList, Question};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
+use crate::secret::SecretText;
 use crate::settings::masking::{Syntax, mask};
 use crate::settings::organizations::organization_resolver;
 use crate::user::ResolverName;
@@ -88,6 +90,9 @@ impl Phase {
 #[derive(Default)]
 pub(super) struct Plan {
     pub(super) targets: Targets,
+    pub(super) roles: Vec<roles::Entry>,
+    /// The first keys of applications.
+    pub(super) keys: Vec<(ItemId, SecretText)>,
     /// Maps a resolver's name in `targets` to its current name.
     pub(super) renames: BTreeMap<String, String>,
     /// Whether the targets come from the history instead of the caller.
@@ -109,7 +114,8 @@ impl Plan {
         // Reporting a secret as unchanged confirms a guess. For other callers it counts as a write, which the guards judge.
         let may_compare_secrets = self.is_rollback || has_all_rights(cx)?;
         let before = cx.view.configuration();
-        let written = self.write_all(cx, &before, may_compare_secrets);
+        let written =
+            self.write_all(cx, &before, may_compare_secrets).and_then(|()| self.write_rest(cx, &before));
         cx.view.override_configuration(before);
         written?;
 
@@ -189,7 +195,11 @@ impl Plan {
             let problem = text!(error_change_involves_more_than, value = RESOLVER_LOADS_MAX / 2);
             return Err(Refusal::Invalid(problem).into());
         }
-        if self.targets.len() > SMALL_PLAN_MAX { cx.acquire_permit(LongList::Tokens, None) } else { Ok(()) }
+        if self.targets.len() + self.roles.len() > SMALL_PLAN_MAX {
+            cx.acquire_permit(LongList::Tokens, None)
+        } else {
+            Ok(())
+        }
     }
 
     fn write_all(
@@ -241,6 +251,20 @@ impl Plan {
             cx.audit = audit.clone();
             result.map_err(|stop| name_item(id, stop))?;
         }
+        Ok(())
+    }
+
+    /// Writes the parts of a file that are not items.
+    fn write_rest(&mut self, cx: &mut Context<'_>, before: &Configuration) -> Result<(), Stop> {
+        let audit = cx.audit.clone();
+        for (id, key) in &self.keys {
+            write::set_first_key(cx, id, key, before).map_err(|stop| name_item(id, stop))?;
+        }
+        if !self.roles.is_empty() {
+            let warnings = roles::write(cx, &self.roles, &self.targets, before);
+            self.warnings.extend(warnings.map_err(|stop| name_item(&"roles", stop))?);
+        }
+        cx.audit = audit;
         Ok(())
     }
 
@@ -312,7 +336,7 @@ fn imported_users_warning(id: &ItemId, target: Option<&Item>, stored: Option<&It
 }
 
 /// Also masks the message, which may quote a value from the history.
-fn name_item(id: &ItemId, stop: Stop) -> Stop {
+pub(super) fn name_item(id: &impl Display, stop: Stop) -> Stop {
     match stop {
         Stop::Refuse(Refusal::NotAllowed(problem)) => {
             Refusal::NotAllowed(format!("{id}: {problem}").into()).into()

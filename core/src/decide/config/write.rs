@@ -7,8 +7,12 @@ use super::application;
 use super::describe::{IMPORTED, USER_COUNT, USER_DIGEST, current, is_imported};
 use super::item::{Item, ItemId, Kind, resolver_kind};
 use super::masking::is_confidential;
-use crate::configuration::fields::{Field, FieldType, by_key, resolver};
+use super::words::DEFAULT_PROVIDER_TIMEOUT;
+use crate::configuration::Configuration;
+use crate::configuration::fields::resolver_type::ResolverType;
+use crate::configuration::fields::{Field, FieldType, by_key, provider, resolver};
 use crate::context::{Context, Request};
+use crate::decide::system::applications::{AddApplicationKey, keys};
 use crate::decide::system::policy::{DelPolicy, SetPolicy};
 use crate::decide::system::provider::{
     DelProvider, LegacyProviderKey, ProviderParams, SetDefaultProvider, SetProvider,
@@ -20,15 +24,14 @@ use crate::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
 use crate::decide::users::realm_aliases::ChangeRealmAliases;
 use crate::decide::users::resolver::{DelResolver, ImportUsers, ResolverField, SetResolver};
 use crate::decision::{Refusal, Stop, required};
+use crate::message::provider_class::ProviderClass;
 use crate::record::{Channel, Record, ResolverKind, SinkFormat, SinkFraming, SinkSecret};
-use crate::resolver::resolver_name::{KINDS, name_of, type_name};
+use crate::resolver::resolver_name::{name_of, type_name};
 use crate::secret::SecretText;
 use crate::secret::url_password::SECRET_MASK;
 use crate::settings::DEFAULT_REALM;
 use crate::settings::masking::secret_required;
 use crate::user::RealmName;
-
-const DEFAULT_PROVIDER_TIMEOUT: &str = "10";
 
 /// Creates or replaces an item. `previous_name` renames a resolver.
 pub(super) fn set(
@@ -53,7 +56,7 @@ pub(super) fn set(
     match id.kind {
         Kind::Setting => set_setting(cx, id, item, origin),
         Kind::Resolver if is_imported(id, item) => set_imported_resolver(cx, id, item, previous_name),
-        Kind::Resolver => set_resolver(cx, id, item, previous_name),
+        Kind::Resolver => set_resolver(cx, id, item, previous_name).map_err(|stop| with_word(item, stop)),
         Kind::Realm => set_realm(cx, id, item),
         Kind::Alias => set_alias(cx, id, item),
         Kind::Provider(channel) => set_provider(cx, channel, id, item),
@@ -131,11 +134,14 @@ fn set_resolver(
     previous_name: Option<&str>,
 ) -> Result<(), Stop> {
     let Some(kind) = resolver_kind(item) else {
-        let known: Vec<&str> = KINDS.iter().map(|known| known.1).collect();
+        let known = ResolverType::ALL.map(ResolverType::name);
         return Err(Refusal::invalid("type", format!("expected {} or {IMPORTED}", known.join(", "))).into());
     };
     let fields = resolver::fields(kind);
-    item.allow_only(&Vec::from_iter(fields.iter().map(|field| field.key).chain(["type", "readonly"])))?;
+    // The error lists the words, so the fields that have been translated are left out.
+    let mut others = item.clone();
+    others.0.retain(|name, _| by_key(fields, name).is_none());
+    others.allow_only(&Vec::from_iter(fields.iter().map(Field::name).chain(["type", "readonly"])))?;
     // The single call keeps a secret that is omitted, unless its destination changes.
     let (kept, sent): (Vec<&Field>, Vec<&Field>) = fields
         .iter()
@@ -156,6 +162,33 @@ fn set_resolver(
         result => result?,
     }
     require_kept(cx, id, kept.iter().map(|field| field.key))
+}
+
+/// Adds the word to an error that names a resolver's parameter.
+fn with_word(item: &Item, stop: Stop) -> Stop {
+    let Stop::Refuse(refusal) = &stop else { return stop };
+    let field = resolver_kind(item).and_then(|kind| by_key(resolver::fields(kind), refusal.parameter()?));
+    let Some(Field { key, word, .. }) = field.filter(|field| !field.word.is_empty()) else { return stop };
+    refusal.reworded(format!("{refusal} ({key} is also called '{word}')").into()).into()
+}
+
+/// Gives a new application its key. An existing one only has it confirmed, or a stale file would revive a revoked key.
+pub(super) fn set_first_key(
+    cx: &mut Context<'_>,
+    id: &ItemId,
+    key: &SecretText,
+    before: &Configuration,
+) -> Result<(), Stop> {
+    let Some(stored) = before.applications.get(&id.name.as_str().into()) else {
+        let configuration = cx.view.pending_configuration(Some(before.policies.clone()));
+        cx.view.override_configuration(Arc::new(configuration));
+        return AddApplicationKey { name: id.name.clone(), key: Some(key.clone()) }.decide(cx).map(drop);
+    };
+    if key.expose() == SECRET_MASK || keys::contains(&stored.record.connection, key) {
+        return Ok(());
+    }
+    let problem = "'secret' is not one of its keys; change those with `tessera app key` first";
+    Err(Refusal::Conflict(problem.into()).into())
 }
 
 /// Fails if a masked secret is missing from the written item, which the single calls allow for optional secrets.
@@ -221,7 +254,14 @@ fn set_alias(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop>
 }
 
 fn set_provider(cx: &mut Context<'_>, channel: Channel, id: &ItemId, item: &Item) -> Result<(), Stop> {
-    item.allow_only(&["class", "timeout", "config", "managed"])?;
+    let class = ProviderClass::find(channel, &item.text("class"));
+    let words = class.map_or(&[][..], provider::fields).iter().map(|field| field.word);
+    // Words have become settings by now, unless the settings are masked or no table.
+    if let Some(word) = words.clone().find(|word| item.has(word)) {
+        return Err(Refusal::Invalid(format!("'{word}' needs 'config' to be a table").into()).into());
+    }
+    let words = words.filter(|word| !word.is_empty());
+    item.allow_only(&Vec::from_iter(words.chain(["class", "timeout", "config", "managed"])))?;
     if let Some(field) = ["managed", "config"].into_iter().find(|field| item.text(field) == SECRET_MASK) {
         return Err(secret_required(field).into());
     }

@@ -3,7 +3,7 @@
 mod connection;
 pub(crate) mod consistency;
 mod groups;
-mod keys;
+pub(crate) mod keys;
 mod oidc;
 mod settings;
 pub(crate) mod status;

@@ -20,8 +20,8 @@ use crate::user::PolicyName;
 
 /// The policy that lets users without a token sign in with their password. Disabling self-enrollment deletes only this
 /// policy, so the portal still requires a second factor and passkeys keep working.
-const FIRST_TOKEN_POLICY: &str = "self_enrollment";
-const FIRST_TOKEN_ACTIONS: &str = "mfa_login, mfa_passOnNoToken";
+pub(crate) const FIRST_TOKEN_POLICY: &str = "self_enrollment";
+pub(crate) const FIRST_TOKEN_ACTIONS: &str = "mfa_login, mfa_passOnNoToken";
 /// The policy that lets enrolled users manage their tokens. Every new cluster has it.
 pub const PORTAL_POLICY: &str = "self_enrollment_portal";
 const PORTAL_ACTIONS: &str = "mfa_login, enrollTOTP, enrollFIDO2, enrollTAN, setOTPPIN, setDescription, verify, \
@@ -171,13 +171,15 @@ fn check_policy_names(policies: &PolicySet) -> Result<(), Refusal> {
 fn portal_actions(policies: &PolicySet) -> String {
     match policies.get(&PORTAL_POLICY.into()) {
         Some(existing) => existing.record.action.to_string(),
-        // Leave out `fresh_factor` if another policy sets it, because two different values for one action would
-        // conflict.
-        None if policies.active().any(|policy| policy.explicit_value(&FRESH_FACTOR).is_some()) => {
-            PORTAL_ACTIONS.to_owned()
+        None => {
+            new_portal_actions(policies.active().any(|policy| policy.explicit_value(&FRESH_FACTOR).is_some()))
         }
-        None => format!("{PORTAL_ACTIONS}, fresh_factor=5m"),
     }
+}
+
+/// Leaves out `fresh_factor` if another policy has it, because two different values for one action would conflict.
+pub(crate) fn new_portal_actions(has_fresh_factor: bool) -> String {
+    if has_fresh_factor { PORTAL_ACTIONS.to_owned() } else { format!("{PORTAL_ACTIONS}, fresh_factor=5m") }
 }
 
 /// Writes an active policy. An existing policy keeps its conditions, and a new one applies to all users.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::policy::condition::user_list::{format_group, group_condition, parse_group};
-use crate::record::GroupV1;
+use crate::record::{GroupV1, Key};
 use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::resolver::roster::MEMBER_OF;
 use crate::user::{UserEntry, UserId};
@@ -50,6 +50,15 @@ impl Holder {
     #[must_use]
     pub fn directory(&self) -> Option<&str> {
         (!matches!(self, Self::Local(_) | Self::ApiKey(_))).then(|| self.resolver())
+    }
+
+    /// Returns the key of a local administrator or an API key.
+    pub(crate) fn account_key(&self) -> Option<Key> {
+        match self {
+            Self::Local(login) => Some(Key::Admin(login.as_str().into())),
+            Self::ApiKey(name) => Some(Key::ApiKey(name.as_str().into())),
+            Self::User { .. } | Self::Group { .. } | Self::Resolver(_) => None,
+        }
     }
 
     #[must_use]

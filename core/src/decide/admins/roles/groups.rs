@@ -57,6 +57,16 @@ pub(super) fn make_room(cx: &mut Context<'_>, holder: Holder) -> Result<Holder, 
     Ok(found)
 }
 
+/// Returns the holder that a name in a file means: the group that has a role under it, or else the directory's.
+pub(crate) fn find(cx: &mut Context<'_>, resolver: &str, name: &str) -> Result<Holder, Stop> {
+    let mut named =
+        listed(cx, resolver, |label, id| id == Some(name) || Group::new(label, label).is_called(name));
+    match named.pop_first() {
+        Some(only) if named.is_empty() => Ok(only),
+        _ => make_room(cx, Holder::Group { resolver: resolver.to_owned(), group: name.to_owned(), id: None }),
+    }
+}
+
 /// Returns the holders that a group's name, DN or ID selects. Asks the directory only if none is listed under it.
 pub(super) fn names_of(cx: &mut Context<'_>, resolver: &str, name: &str) -> Result<BTreeSet<Holder>, Stop> {
     let mut named = listed(cx, resolver, |_, id| id == Some(name));

@@ -10,7 +10,6 @@ use crate::context::Context;
 use crate::decide::directory::{UserLookup, user_by_login};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::role::{Holder, Role};
-use crate::record::Key;
 use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::user::{RealmName, ResolverSpec, UserEntry};
 
@@ -37,7 +36,7 @@ pub struct HolderParams {
 
 impl RoleParams {
     /// Returns the role and its realms. An empty list means all realms.
-    pub(super) fn parse(&self, configuration: &Configuration) -> Result<(Role, Vec<RealmName>), Refusal> {
+    pub(crate) fn parse(&self, configuration: &Configuration) -> Result<(Role, Vec<RealmName>), Refusal> {
         let name = required(self.name.as_deref(), "role")?.trim();
         let role = Role::ASSIGNABLE.into_iter().find(|role| role.name().eq_ignore_ascii_case(name));
         let role =
@@ -117,8 +116,9 @@ impl HolderParams {
         let mut holder = self.parse()?;
         let mut user = None;
         let exists = match &mut holder {
-            Holder::Local(login) => cx.view.get(&Key::Admin(login.as_str().into())).is_some(),
-            Holder::ApiKey(name) => cx.view.get(&Key::ApiKey(name.as_str().into())).is_some(),
+            Holder::Local(_) | Holder::ApiKey(_) => {
+                holder.account_key().is_some_and(|key| cx.view.get(&key).is_some())
+            }
             Holder::Resolver(resolver) | Holder::Group { resolver, .. } => {
                 find_resolver(&configuration, resolver).map(|_| true)?
             }

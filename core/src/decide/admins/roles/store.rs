@@ -25,7 +25,7 @@ pub(crate) fn assign(
     let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
     let extent = if names.is_empty() { "all realms".to_owned() } else { names.join(", ") };
     cx.note(&format!("role {} in {extent} for {holder}", role.name()));
-    keep_existing_permissions(cx, Some(holder));
+    keep_existing_permissions(cx, |other| other != holder);
     delete_policies(cx, holder);
     put_policies(cx, assignment.policies(realms));
     bindings::set(cx, assignment, account);
@@ -116,8 +116,8 @@ pub(crate) fn resulting_policies(cx: &mut Context<'_>) -> PolicySet {
 }
 
 /// Preserves access to the scopes that are still open because they have no policy. Grants them explicitly to everyone
-/// who can use them now, other than `except`.
-pub(crate) fn keep_existing_permissions(cx: &mut Context<'_>, except: Option<&Holder>) {
+/// who can use them now and is selected.
+pub(crate) fn keep_existing_permissions(cx: &mut Context<'_>, is_selected: impl Fn(&Holder) -> bool) {
     let configuration = cx.view.configuration();
     let open: Vec<&str> = configuration.policies.open_permission_scopes().map(Scope::name).collect();
     if open.is_empty() {
@@ -127,7 +127,7 @@ pub(crate) fn keep_existing_permissions(cx: &mut Context<'_>, except: Option<&Ho
     let directories = configuration.admin_resolvers().iter().filter(|spec| !is_local_admin_resolver(spec));
     holders.extend(directories.map(|spec| Holder::Resolver(name_of(spec).to_owned())));
     let role = if configuration.policies.limits_administrators() { Role::Custom } else { Role::Owner };
-    for holder in holders.into_iter().filter(|holder| Some(holder) != except) {
+    for holder in holders.into_iter().filter(is_selected) {
         cx.note(&format!("existing permissions kept for {holder}"));
         let assignment = Assignment { holder, role };
         bindings::set(cx, &assignment, None);
@@ -136,7 +136,7 @@ pub(crate) fn keep_existing_permissions(cx: &mut Context<'_>, except: Option<&Ho
     }
 }
 
-fn put_policies(cx: &mut Context<'_>, policies: impl IntoIterator<Item = (PolicyName, PolicyV1)>) {
+pub(crate) fn put_policies(cx: &mut Context<'_>, policies: impl IntoIterator<Item = (PolicyName, PolicyV1)>) {
     for (name, record) in policies {
         cx.view.put(key::Policy(name), record);
     }

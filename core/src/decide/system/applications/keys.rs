@@ -91,7 +91,7 @@ fn change_keys<T>(
     Ok(reply)
 }
 
-pub(super) fn contains(connection: &ConnectionV1, key: &SecretText) -> bool {
+pub(crate) fn contains(connection: &ConnectionV1, key: &SecretText) -> bool {
     let hash = hash_key(key.expose());
     connection.keys.iter().any(|stored| stored.hash == hash)
 }

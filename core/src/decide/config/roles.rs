@@ -1,0 +1,161 @@
+//! The `[roles]` table of a file, which stands for the policies that `tessera admin role set` writes.
+//!
+//! Unlike that command, a file needs no holder to exist, because accounts are not in it, and it never binds a role to
+//! another account.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+
+use super::item::{Item, ItemId, Kind, Targets};
+use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decide::admins::roles::{HolderParams, RoleParams, add_to_admin_realm, groups, store};
+use crate::decision::{Refusal, Stop};
+use crate::policy::role::{Assignment, Holder};
+use crate::record::{GroupV1, Key};
+use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
+use crate::user::RealmName;
+
+/// One holder of a role.
+pub(super) struct Entry {
+    role: String,
+    fields: Item,
+}
+
+impl Entry {
+    /// A group without an `id` still has to be looked up.
+    fn read(&self, configuration: &Configuration) -> Result<(Assignment, Vec<RealmName>), Refusal> {
+        self.fields.allow_only(&["login", "resolver", "group", "id", "key_name", "realms"])?;
+        let [username, resolver, group, id, api_key, realms] =
+            ["login", "resolver", "group", "id", "key_name", "realms"].map(|field| self.fields.given(field));
+        let role = RoleParams { name: Some(self.role.clone()), realms: realms.map(|list| vec![list]) };
+        let (role, realms) = role.parse(configuration)?;
+        let holder = match (HolderParams { username, group, resolver, api_key }.parse()?, id) {
+            (holder, None) => Some(holder),
+            (Holder::Group { resolver, group, .. }, Some(id)) => Holder::of_group(&GroupV1 {
+                resolver: resolver.as_str().into(),
+                id: id.into(),
+                name: group.into(),
+            }),
+            (_, Some(_)) => None,
+        };
+        let holder = holder.ok_or_else(|| Refusal::invalid("id", "expected the ID of a group"))?;
+        Ok((Assignment { holder, role }, realms))
+    }
+}
+
+pub(super) fn parse(table: Value) -> Result<Vec<Entry>, Refusal> {
+    let invalid = || Refusal::Invalid("roles: expected a list of logins or tables for each role".into());
+    let mut entries = Vec::new();
+    for (role, holders) in
+        serde_json::from_value::<BTreeMap<String, Vec<Value>>>(table).map_err(|_| invalid())?
+    {
+        for holder in holders {
+            let fields = match holder {
+                Value::String(login) => Item::default().with("login", login),
+                Value::Object(fields) if !fields.values().any(Value::is_object) => Item(fields),
+                _ => return Err(invalid()),
+            };
+            entries.push(Entry { role: role.clone(), fields });
+        }
+    }
+    Ok(entries)
+}
+
+/// Takes from `items` what the returned table stands for. A role whose policies differ from those that the table would
+/// write stays among the policies.
+pub(super) fn take(configuration: &Configuration, items: &mut BTreeMap<ItemId, Item>) -> Option<Value> {
+    let mut table: BTreeMap<&str, Vec<Value>> = BTreeMap::new();
+    let mut directories = BTreeSet::from([LOCAL_ADMIN_RESOLVER]);
+    for assignment @ Assignment { holder, role } in configuration.policies.roles().into_keys() {
+        let stored: BTreeMap<_, _> = (configuration.policies.for_holder(holder))
+            .map(|policy| (policy.name.clone(), (*policy.record).clone()))
+            .collect();
+        let realms = stored.values().next().map(|policy| &*policy.realm).filter(|realms| *realms != "*");
+        let HolderParams { username, resolver, api_key, .. } = holder.into();
+        let mut fields = Item::default()
+            .with("login", username)
+            .with("resolver", resolver)
+            .with("key_name", api_key)
+            .with("realms", realms.map(|list| Value::from_iter(list.split(", "))));
+        if let Holder::Group { group, id: Some(id), .. } = holder {
+            fields = fields.with("group", group.as_str()).with("id", id.as_str());
+        }
+        let entry = Entry { role: role.name().to_owned(), fields };
+        if entry.read(configuration).is_ok_and(|(read, realms)| {
+            read == *assignment && BTreeMap::from_iter(read.policies(&realms)) == stored
+        }) {
+            for name in stored.keys() {
+                items.remove(&ItemId::new(Kind::Policy, name.as_str()));
+            }
+            directories.extend(holder.directory());
+            let only_login = entry.fields.0.get("login").filter(|_| entry.fields.0.len() == 1).cloned();
+            table.entry(role.name()).or_default().push(only_login.unwrap_or(entry.fields.0.into()));
+        }
+    }
+    // Only with one directory does the table imply the order of the admin realm.
+    let admin_realm = ItemId::new(Kind::Realm, ADMIN_REALM);
+    let others = directories.iter().copied().filter(|name| *name != LOCAL_ADMIN_RESOLVER);
+    let implied =
+        Item::default().with("resolvers", Value::from_iter([LOCAL_ADMIN_RESOLVER].into_iter().chain(others)));
+    if directories.len() <= 2 && items.get(&admin_realm) == Some(&implied) {
+        items.remove(&admin_realm);
+    }
+    (!table.is_empty()).then(|| json!(table))
+}
+
+/// Writes the roles after the file's items, which may create their resolvers and realms. Returns warnings.
+pub(super) fn write(
+    cx: &mut Context<'_>,
+    entries: &[Entry],
+    targets: &Targets,
+    before: &Configuration,
+) -> Result<Vec<String>, Stop> {
+    // Pruning has deleted the earlier roles by now, which say what a group's name means.
+    let configuration = Arc::new(cx.view.pending_configuration(Some(before.policies.clone())));
+    cx.view.override_configuration(configuration.clone());
+    let mut roles = BTreeMap::new();
+    for entry in entries {
+        let (Assignment { mut holder, role }, realms) = entry.read(&configuration)?;
+        if let Holder::Group { resolver, group, id: None } = &holder {
+            holder = groups::find(cx, resolver, group)?;
+        }
+        if roles.insert(holder.clone(), (role, realms)).is_some() {
+            return Err(Refusal::Invalid(format!("{holder} is listed twice").into()).into());
+        }
+    }
+
+    let configuration = Arc::new(cx.view.pending_configuration(None));
+    cx.view.override_configuration(configuration.clone());
+    let (mut warnings, mut is_changed) = (Vec::new(), false);
+    for (holder, (role, realms)) in roles {
+        for policy in configuration.policies.for_holder(&holder) {
+            if matches!(targets.get(&ItemId::new(Kind::Policy, policy.name.as_str())), Some(Some(_))) {
+                let problem =
+                    format!("{holder} also has the policy {} in this file; remove one", policy.name);
+                return Err(Refusal::Invalid(problem.into()).into());
+            }
+            cx.view.delete(Key::Policy(policy.name.clone()));
+        }
+        if let Some(resolver) = holder.directory()
+            && !targets.contains_key(&ItemId::new(Kind::Realm, ADMIN_REALM))
+        {
+            add_to_admin_realm(cx, resolver)?;
+        }
+        let assignment = Assignment { holder, role };
+        if !before.policies.roles().contains_key(&assignment) {
+            is_changed = true;
+            if assignment.holder.account_key().is_some_and(|key| cx.view.get(&key).is_none()) {
+                warnings.push(format!("roles: {} does not exist", assignment.holder));
+            }
+        }
+        store::put_policies(cx, assignment.policies(&realms));
+    }
+    // A scope without a policy is open to every administrator.
+    if is_changed && cx.view.pending_configuration(None).policies.open_permission_scopes().next().is_some() {
+        return Err(Refusal::Invalid("name an owner, or the other roles would limit no one".into()).into());
+    }
+    Ok(warnings)
+}
