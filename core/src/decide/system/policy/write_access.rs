@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::decide::rights::grants::local_admins;
 use crate::decision::Stop;
-use crate::decision::facts::Administrator;
+use crate::decision::facts::{Administrator, is_api_key};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{Identity, Scope, Subject};
 use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of};
@@ -47,14 +47,15 @@ pub(crate) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     let mut writers = PolicyWriters::default();
     let logins = local_admins(cx);
     for login in &logins {
-        if may_write(cx, login.as_str(), None, LOCAL_ADMIN_RESOLVER)? {
+        if may_write(cx, login.as_str(), None, LOCAL_ADMIN_RESOLVER, false)? {
             writers.local_admins.push(login.clone());
         }
     }
-    if let Some(Administrator { login, lowercase_login: folded, resolver, .. }) =
+    if let Some(caller @ Administrator { login, lowercase_login: folded, resolver, .. }) =
         &cx.facts.caller.administrator
     {
-        writers.includes_caller = may_write(cx, login, folded.as_deref(), name_of(resolver))?;
+        writers.includes_caller =
+            may_write(cx, login, folded.as_deref(), name_of(resolver), is_api_key(caller))?;
     }
     let has_others = configuration.admin_resolvers().iter().any(|spec| !is_local_admin_resolver(spec));
     if has_others {
@@ -72,11 +73,18 @@ pub(crate) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     Ok(writers)
 }
 
-fn may_write(cx: &mut Context<'_>, login: &str, folded: Option<&str>, resolver: &str) -> Result<bool, Stop> {
+fn may_write(
+    cx: &mut Context<'_>,
+    login: &str,
+    folded: Option<&str>,
+    resolver: &str,
+    is_key: bool,
+) -> Result<bool, Stop> {
     let identity = Identity {
         login,
         lowercase_login: folded,
-        realm: Some(ADMIN_REALM),
+        // An API key's pseudo realm has the name of its pseudo resolver.
+        realm: Some(if is_key { resolver } else { ADMIN_REALM }),
         resolver: Some(resolver),
         entry: None,
     };
