@@ -6,7 +6,7 @@
 //! A new action needs a row in `audit/action/table.rs`. A new column goes into [`search`],
 //! `raft/src/audit_log/search.rs` and `api/calls/src/linotp/audit/`.
 //!
-//! Rows hold only text, which this module both writes and reads: `action/table.rs` says what an action means,
+//! Apart from a failure's code, rows hold only text, which this module both writes and reads: `action/table.rs` says what an action means,
 //! `detail.rs` and `source.rs` decode a login's notes, and `login_outcome.rs` defines a login for the metric, the
 //! dashboard, searches and events.
 
@@ -70,6 +70,9 @@ pub struct GenericAuditRow<Text> {
     /// [`GenericAuditLogRow`] encodes it, so that a row without an account has the short encoding.
     #[serde(skip)]
     pub account: Text,
+    /// The code of the [`FailureReason`], encoded like `account`. Rows from before format level 8 have only its message.
+    #[serde(skip)]
+    pub reason: Text,
 }
 
 pub type AuditRowV1 = GenericAuditRow<SmolStr>;
@@ -119,7 +122,8 @@ impl<Text: Deref<Target = str>> GenericAuditRow<Text> {
     pub fn failure_reason(&self) -> Option<FailureReason> {
         // The details of the cluster's own work can quote other servers.
         let has_reason = !self.success && self.class() != Some(ActionClass::Automatic);
-        has_reason.then(|| FailureReason::from_detail(&self.action_detail))?
+        let stored = FailureReason::from_code(&self.reason);
+        has_reason.then(|| stored.or_else(|| FailureReason::from_detail(&self.action_detail)))?
     }
 
     /// Returns where a login or a RADIUS session came from. In other rows, `info` can begin with any text.

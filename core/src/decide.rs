@@ -48,6 +48,8 @@ pub mod usage;
 pub mod user_status;
 pub mod users;
 
+use crate::audit::reason::FailureReason;
+use crate::state::is_level_current;
 use crate::context::{Context, Intent, Move, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
@@ -205,6 +207,10 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     {
         audit.account = account_of(owner);
     }
+    // A rule may have replaced the message since, and the code must reveal no more. Earlier releases cannot decode it.
+    let reasons = FailureReason::from_code(&audit.reason).into_iter().chain(login.failure);
+    let mut named = reasons.filter(|reason| !audit.success && reason.is_named_in(&audit.action_detail));
+    audit.reason = named.find(|_| is_level_current(view.untracked_state())).map_or("", FailureReason::code).into();
     let rows = (audited && !login.is_unaudited).then_some(audit).into_iter().chain(rows);
     let rows = rows.map(|row| AuditLogRow::Audit(complete_audit_row(row, facts)));
     let audit_rows = rows.chain(extra_rows).collect();

@@ -1,4 +1,4 @@
-//! What the `action_detail` of a login says. The stored row has only text, which is written and read with the constants
+//! What the `action_detail` of a login says. It is text, which is written and read with the constants
 //! here and in [`super::reason`].
 //!
 //! The text consists of an optional [`Step`], notes about resolvers, and messages. Text from a client or a directory

@@ -1,7 +1,7 @@
 //! The reasons for a failed login.
 //!
-//! Each reason has a stable code and a message, often LinOTP's. Audit rows and stored replies hold only the message,
-//! and [`FailureReason::from_detail`] derives the code from it. This way, a code never reveals more than its message.
+//! Each reason has a stable code and a message, often LinOTP's. An audit row stores both. Older rows and stored replies
+//! hold only the message, and the search index is built from it, so [`FailureReason::from_detail`] reads it back.
 
 use crate::user::account::AccountRestriction;
 
@@ -159,6 +159,11 @@ impl FailureReason {
         )
     }
 
+    /// Returns true if `text` has the reason's message, whatever stands for its placeholder.
+    pub(crate) fn is_named_in(self, text: &str) -> bool {
+        self.sentence().split(PLACEHOLDER).all(|part| text.contains(part))
+    }
+
     pub(crate) fn message_with_value(self, value: &str) -> String {
         self.sentence().replacen(PLACEHOLDER, value, 1)
     }
@@ -182,7 +187,11 @@ impl AccountRestriction {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::audit::AuditRowV1;
+    use crate::audit::{AuditLogRow, AuditRowV1};
+    use crate::decide::directory::user::UserParams;
+    use crate::decide::login::validate::Check;
+    use crate::decide::test_state::TestState;
+    use crate::record::{FORMAT_LEVEL, PREVIOUS_LEVEL};
 
     /// When adding a reason, append a line to the fixture file. Never change or remove existing lines.
     #[test]
@@ -218,5 +227,21 @@ mod tests {
             assert_eq!(row.failure_reason(), Some(FailureReason::UnknownTransaction));
             assert_eq!(AuditRowV1 { success: true, ..row }.failure_reason(), None);
         }
+    }
+
+    #[test]
+    fn a_row_stores_the_code_once_every_node_can_read_it() {
+        for (level, expected) in [(PREVIOUS_LEVEL, ""), (FORMAT_LEVEL, "unknown_user")] {
+            let mut state = TestState::with_users();
+            state.set_format_level(level);
+            let check = Check { user: UserParams::login("nobody"), pass: Some("1".into()), ..Check::default() };
+            assert!(!state.run(&check).unwrap().accepted());
+            let row = state.last_audit().clone();
+            assert_eq!((row.reason.as_str(), row.failure_reason()), (expected, Some(FailureReason::UnknownUser)));
+            let exported = serde_json::to_string(&AuditLogRow::Audit(row.clone())).unwrap();
+            assert_eq!(serde_json::from_str::<AuditLogRow>(&exported).unwrap(), AuditLogRow::Audit(row));
+        }
+        let reworded = AuditRowV1 { action_detail: "?".into(), reason: "wrong_otp".into(), ..AuditRowV1::default() };
+        assert_eq!(reworded.failure_reason(), Some(FailureReason::WrongOtp));
     }
 }

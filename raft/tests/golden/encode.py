@@ -600,6 +600,7 @@ FILES = {
         "report": variant(1, REPORT),
         "seal": variant(2, SEAL),
         "audit_with_account": variant(3, AUDIT, text("staff:1001")),
+        "audit_with_reason": variant(4, AUDIT, text("staff:1001"), text("wrong_otp")),
     },
     "txn": {"full": TXN, "empty": u(0) + many([]) + many([]) + many([])},
     "outcome": {

@@ -155,7 +155,7 @@ impl Admission<'_> {
         };
         cx.audit.success = objection.is_none();
         if let Some(reason) = objection {
-            cx.audit.action_detail = reason.sentence().into();
+            (cx.audit.action_detail, cx.audit.reason) = (reason.sentence().into(), reason.code().into());
             return Ok(None);
         }
         Ok(Some(Grant(())))

@@ -59,7 +59,8 @@ impl Request for VerifyEnrollment {
         let proof = match rules.verify(&attempt) {
             Ok(Verification::Accepted(proof)) => proof,
             Ok(_) => {
-                cx.audit.action_detail = FailureReason::WrongOtp.sentence().into();
+                let reason = FailureReason::WrongOtp;
+(cx.audit.action_detail, cx.audit.reason) = (reason.sentence().into(), reason.code().into());
                 return Ok(false);
             }
             Err(error) => {

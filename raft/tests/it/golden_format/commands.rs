@@ -29,6 +29,7 @@ fn audit() -> AuditRowV1 {
         client: "192.0.2.7".into(),
         request_id: "0f8fad5bd9cb469f".into(),
         account: "".into(),
+        reason: "".into(),
     }
 }
 
@@ -91,6 +92,7 @@ fn transactions_and_outcomes_match_golden_bytes() {
                 "audit_with_account",
                 AuditLogRow::Audit(AuditRowV1 { account: "staff:1001".into(), ..audit() }),
             ),
+            ("audit_with_reason", AuditLogRow::Audit(AuditRowV1 { account: "staff:1001".into(), reason: "wrong_otp".into(), ..audit() })),
         ],
     );
     let committed = Outcome::Committed(Revision(9));
