@@ -49,11 +49,11 @@ pub mod user_status;
 pub mod users;
 
 use crate::audit::reason::FailureReason;
-use crate::state::is_level_current;
 use crate::context::{Context, Intent, Move, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
 use crate::settings::masking::{Syntax, mask};
+use crate::state::is_level_current;
 use std::sync::Arc;
 
 use crate::audit::account::account_of;
@@ -210,7 +210,8 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     // A rule may have replaced the message since, and the code must reveal no more. Earlier releases cannot decode it.
     let reasons = FailureReason::from_code(&audit.reason).into_iter().chain(login.failure);
     let mut named = reasons.filter(|reason| !audit.success && reason.is_named_in(&audit.action_detail));
-    audit.reason = named.find(|_| is_level_current(view.untracked_state())).map_or("", FailureReason::code).into();
+    audit.reason =
+        named.find(|_| is_level_current(view.untracked_state())).map_or("", FailureReason::code).into();
     let rows = (audited && !login.is_unaudited).then_some(audit).into_iter().chain(rows);
     let rows = rows.map(|row| AuditLogRow::Audit(complete_audit_row(row, facts)));
     let audit_rows = rows.chain(extra_rows).collect();

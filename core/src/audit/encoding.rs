@@ -34,7 +34,9 @@ enum Exported<Row, Text, Report, Seal> {
 impl Serialize for AuditLogRow {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let stored = match self {
-            Self::Audit(row) if !row.reason.is_empty() => Stored::AuditWithReason(row, &row.account, &row.reason),
+            Self::Audit(row) if !row.reason.is_empty() => {
+                Stored::AuditWithReason(row, &row.account, &row.reason)
+            }
             Self::Audit(row) if row.account.is_empty() => Stored::Audit(row),
             Self::Audit(row) => Stored::AuditWithAccount(row, &row.account),
             Self::Report(row) => Stored::Report(row),
@@ -45,7 +47,8 @@ impl Serialize for AuditLogRow {
         }
         let exported = match stored {
             Stored::Audit(row) | Stored::AuditWithAccount(row, _) | Stored::AuditWithReason(row, ..) => {
-                let [account, reason] = [&row.account, &row.reason].map(|text| (!text.is_empty()).then_some(text));
+                let [account, reason] =
+                    [&row.account, &row.reason].map(|text| (!text.is_empty()).then_some(text));
                 Exported::Audit { row, account, reason }
             }
             Stored::Report(row) => Exported::Report(row),
@@ -57,10 +60,14 @@ impl Serialize for AuditLogRow {
 
 impl<'de, Text: Deserialize<'de> + Default> Deserialize<'de> for GenericAuditLogRow<Text> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let audit = |row: GenericAuditRow<Text>, account, reason| Self::Audit(GenericAuditRow { account, reason, ..row });
+        let audit = |row: GenericAuditRow<Text>, account, reason| {
+            Self::Audit(GenericAuditRow { account, reason, ..row })
+        };
         if deserializer.is_human_readable() {
             return Ok(match Exported::<_, Text, ReportRowV1, SealV1>::deserialize(deserializer)? {
-                Exported::Audit { row, account, reason } => audit(row, account.unwrap_or_default(), reason.unwrap_or_default()),
+                Exported::Audit { row, account, reason } => {
+                    audit(row, account.unwrap_or_default(), reason.unwrap_or_default())
+                }
                 Exported::Report(row) => Self::Report(row),
                 Exported::Seal(row) => Self::Seal(row),
             });

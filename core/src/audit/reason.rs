@@ -234,14 +234,19 @@ mod tests {
         for (level, expected) in [(PREVIOUS_LEVEL, ""), (FORMAT_LEVEL, "unknown_user")] {
             let mut state = TestState::with_users();
             state.set_format_level(level);
-            let check = Check { user: UserParams::login("nobody"), pass: Some("1".into()), ..Check::default() };
+            let check =
+                Check { user: UserParams::login("nobody"), pass: Some("1".into()), ..Check::default() };
             assert!(!state.run(&check).unwrap().accepted());
             let row = state.last_audit().clone();
-            assert_eq!((row.reason.as_str(), row.failure_reason()), (expected, Some(FailureReason::UnknownUser)));
+            assert_eq!(
+                (row.reason.as_str(), row.failure_reason()),
+                (expected, Some(FailureReason::UnknownUser))
+            );
             let exported = serde_json::to_string(&AuditLogRow::Audit(row.clone())).unwrap();
             assert_eq!(serde_json::from_str::<AuditLogRow>(&exported).unwrap(), AuditLogRow::Audit(row));
         }
-        let reworded = AuditRowV1 { action_detail: "?".into(), reason: "wrong_otp".into(), ..AuditRowV1::default() };
+        let reworded =
+            AuditRowV1 { action_detail: "?".into(), reason: "wrong_otp".into(), ..AuditRowV1::default() };
         assert_eq!(reworded.failure_reason(), Some(FailureReason::WrongOtp));
     }
 }

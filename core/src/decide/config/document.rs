@@ -140,7 +140,7 @@ fn add(targets: &mut Targets, kind: Kind, name: &str, value: Value) -> Result<()
         return Err(invalid("Tessera maintains this item itself"));
     }
     if let Some(setting) = kind.default_setting() {
-        if item.flag("default", false).map_err(|error| invalid(&error.to_string()))? {
+        if item.flag("default").map_err(|error| invalid(&error.to_string()))? {
             add(targets, Kind::Setting, setting, id.name.as_str().into())?;
         }
         item.0.remove("default");

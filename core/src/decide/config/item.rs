@@ -14,7 +14,7 @@ use crate::decision::Refusal;
 use crate::record::{Channel, Key, ResolverKind};
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, kind_named};
 use crate::settings::retired::is_retired;
-use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, find};
+use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, find, parse_bool};
 
 /// The history stores the names of the variants, so never rename one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -204,6 +204,12 @@ impl Item {
 
     pub(super) fn given(&self, field: &str) -> Option<String> {
         self.0.get(field).map(operation::as_text)
+    }
+
+    /// Returns a field that is true or false. An absent field is false.
+    pub(super) fn flag(&self, field: &str) -> Result<bool, Refusal> {
+        let value = self.given(field).map_or(Some(false), |text| parse_bool(&text));
+        value.ok_or_else(|| Refusal::invalid(field, "expected true or false"))
     }
 
     /// Reads the item as the request that stores it. A field that the item lacks gets its value from `defaults`, where

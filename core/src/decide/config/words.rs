@@ -136,7 +136,7 @@ fn expand_provider(channel: Channel, mut item: Item) -> Result<Item, Refusal> {
                 settings.set(key, value);
             }
         }
-        let is_plain = item.flag("plain", false)?;
+        let is_plain = item.flag("plain")?;
         if let Some(key) = tls_switch(class)
             && take(&mut item, "plain", key, settings.get(key).is_some())?.is_some()
         {

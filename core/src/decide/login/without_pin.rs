@@ -11,7 +11,6 @@ use crate::decide::enrollment::pending;
 use crate::decide::login::attempt::check_login_if_decodable;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::person::factor::awaits_first_code;
-use crate::decide::person::factor::is_unverified;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
 use crate::decision::Stop;

@@ -15,7 +15,6 @@ use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::pending::{is_pending, replaced_tokens};
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::person::factor::awaits_first_code;
-use crate::decide::person::factor::is_unverified;
 use crate::decide::policy_lookup::{named_value, value};
 use crate::decide::selfservice::login_page::LoginPageInfo;
 use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin, passkeys_need_pin};

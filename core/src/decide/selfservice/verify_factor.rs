@@ -25,7 +25,6 @@ use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict};
 use crate::decide::login::without_pin;
 use crate::decide::person::factor::awaits_first_code;
-use crate::decide::person::factor::is_unverified;
 use crate::decide::selfservice::account::unusable_reason;
 use crate::decide::selfservice::pin_rule::set_first_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream, select_token};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::context::{Context, Request};
 use crate::decide::directory::known_logins::last_known_login;
-use crate::decide::enrollment::pending::{is_pending, open_invitation};
+use crate::decide::enrollment::pending::open_invitation;
 use crate::decide::person::factor::is_lost;
 use crate::decide::rights::granted_realms;
 use crate::decision::Stop;

@@ -17,7 +17,6 @@ use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
 use crate::decide::enrollment::pending::activate;
-use crate::decide::enrollment::pending::is_pending;
 use crate::decide::enrollment::policies::{
     EnrollmentScope, PinStorage, check_enable_limits, check_owner_limits, check_realm_limits, random_pin,
     stored_pin,

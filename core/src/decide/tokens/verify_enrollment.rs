@@ -12,13 +12,11 @@ use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::enrollment::pending::activate;
 use crate::decide::enrollment::policies::check_enable_limits;
-use crate::decide::person::factor::is_unverified;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{permission_denied, require_unprotected_tokens, use_permission};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
-use crate::record::token_info;
 use crate::secret::SecretText;
 use crate::token::{Attempt, Verification};
 use crate::user::Serial;
@@ -60,7 +58,7 @@ impl Request for VerifyEnrollment {
             Ok(Verification::Accepted(proof)) => proof,
             Ok(_) => {
                 let reason = FailureReason::WrongOtp;
-(cx.audit.action_detail, cx.audit.reason) = (reason.sentence().into(), reason.code().into());
+                (cx.audit.action_detail, cx.audit.reason) = (reason.sentence().into(), reason.code().into());
                 return Ok(false);
             }
             Err(error) => {

@@ -92,7 +92,14 @@ fn transactions_and_outcomes_match_golden_bytes() {
                 "audit_with_account",
                 AuditLogRow::Audit(AuditRowV1 { account: "staff:1001".into(), ..audit() }),
             ),
-            ("audit_with_reason", AuditLogRow::Audit(AuditRowV1 { account: "staff:1001".into(), reason: "wrong_otp".into(), ..audit() })),
+            (
+                "audit_with_reason",
+                AuditLogRow::Audit(AuditRowV1 {
+                    account: "staff:1001".into(),
+                    reason: "wrong_otp".into(),
+                    ..audit()
+                }),
+            ),
         ],
     );
     let committed = Outcome::Committed(Revision(9));
