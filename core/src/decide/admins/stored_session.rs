@@ -41,7 +41,9 @@ pub(crate) fn open(cx: &mut Context<'_>, administrator: &Administrator, owner: O
         enrolling_token: None,
     };
     store(cx, &id, record);
-    AdminSession { id, owner, started_at, token: None }
+    let session = AdminSession { id, owner, started_at, token: None };
+    unstored_sessions::begin(cx, &session);
+    session
 }
 
 /// Makes room by ending the sessions that would expire first. Those of the other stage stay, so that the password alone

@@ -119,6 +119,21 @@ cases! {
         assert_eq!(site.are_signed_out([&own, &stored, &ended_there]), [true, false, true]);
     }
 
+    a_sign_out_under_a_clock_that_was_ahead_locks_nobody_out(site) {
+        site.add_administrators();
+        site.set_level(PREVIOUS_LEVEL);
+        let now = site.state.now;
+        site.state.now = now.plus_seconds(86_400);
+        site.end_sessions_as(None, "hans");
+        site.state.now = now;
+        let first = site.admin_session("hans");
+        site.end_sessions_as(None, "hans");
+        assert_eq!(site.are_signed_out([&first]), [true]);
+        site.set_level(FORMAT_LEVEL);
+        let second = site.admin_session("hans");
+        assert_eq!(site.are_signed_out([&first, &second]), [true, false]);
+    }
+
     a_bulk_change_during_an_upgrade_signs_a_whole_resolver_out(site) {
         site.add_administrators();
         site.set_level(PREVIOUS_LEVEL);
