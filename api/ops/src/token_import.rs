@@ -210,7 +210,7 @@ impl ReadError {
 pub fn decode_file(params: &Params, content: Vec<u8>) -> Result<SecretText, ReadError> {
     let text =
         offload_if_large(content.len(), || decode_text(content, params.text("encoding").unwrap_or_default()));
-    text.map(SecretText::new).map_err(|problem| ReadError::Formatted((&problem).into()))
+    text.map(SecretText::new).map_err(ReadError::Formatted)
 }
 
 /// Reads the import options for this format.

@@ -39,7 +39,7 @@ impl Policies {
         }
         // The old servers accept RADIUS replies without a Message-Authenticator.
         let record = PolicyV1 { action: allow_unsigned(&record.action, |_| true).into(), ..record };
-        let record = normalize_policy(record).map_err(|error| error.to_string())?;
+        let record = normalize_policy(record)?;
         let policy = Policy::compile(name.into(), Arc::new(record));
         match policy.first_error() {
             Some(ColumnError::Action(_)) => return Err("the actions cannot be parsed".to_owned()),

@@ -31,28 +31,6 @@ pub struct License {
     pub signature: Vec<u8>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
-pub enum LicenseError {
-    /// A BEGIN or END line is missing.
-    MissingMarker(&'static str),
-    /// A line without `=`.
-    Entry(usize),
-    TooFewEntries(usize),
-    InvalidSignature,
-}
-
-impl From<&LicenseError> for Text {
-    fn from(error: &LicenseError) -> Self {
-        match error {
-            LicenseError::MissingMarker(line) => text!(error_line_line_missing, line),
-            LicenseError::Entry(line) => text!(error_line_line_no, line),
-            LicenseError::TooFewEntries(found) => text!(error_expected_at_least_10, found),
-            LicenseError::InvalidSignature => text!(error_signature_not_valid_base64),
-        }
-    }
-}
-
 /// The number of users or tokens that a subscription covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Volume {
@@ -63,22 +41,24 @@ pub enum Volume {
 }
 
 impl License {
-    pub fn parse(text: &str) -> Result<Self, LicenseError> {
+    pub fn parse(text: &str) -> Result<Self, Text> {
         let lines = text_between(text, BEGIN_MARKER, END_MARKER)?;
         let mut entries = Vec::new();
         let mut signed = String::new();
         for (number, line) in lines.lines().map(str::trim).filter(|line| !line.is_empty()).enumerate() {
-            let (key, value) = line.split_once('=').ok_or(LicenseError::Entry(number + 1))?;
+            let (key, value) =
+                line.split_once('=').ok_or_else(|| text!(error_line_line_no, line = number + 1))?;
             entries.push((key.trim().to_owned(), value.trim().to_owned()));
             signed.push_str(line);
             signed.push('\n');
         }
         if entries.len() < ENTRIES_MIN {
-            return Err(LicenseError::TooFewEntries(entries.len()));
+            return Err(text!(error_expected_at_least_10, found = entries.len()));
         }
         let encoded: String =
             text_between(text, BEGIN_SIGNATURE, END_SIGNATURE)?.split_whitespace().collect();
-        let signature = BASE64.decode(encoded.as_bytes()).map_err(|_| LicenseError::InvalidSignature)?;
+        let signature =
+            BASE64.decode(encoded.as_bytes()).map_err(|_| text!(error_signature_not_valid_base64))?;
         Ok(Self { entries, signed_text: signed, signature })
     }
 
@@ -136,9 +116,9 @@ impl License {
     }
 }
 
-fn text_between<'a>(text: &'a str, begin: &'static str, end: &'static str) -> Result<&'a str, LicenseError> {
-    let (_, rest) = text.split_once(begin).ok_or(LicenseError::MissingMarker(begin))?;
-    rest.split_once(end).map(|(inner, _)| inner).ok_or(LicenseError::MissingMarker(end))
+fn text_between<'a>(text: &'a str, begin: &str, end: &str) -> Result<&'a str, Text> {
+    let (_, rest) = text.split_once(begin).ok_or_else(|| text!(error_line_line_missing, line = begin))?;
+    rest.split_once(end).map(|(inner, _)| inner).ok_or_else(|| text!(error_line_line_missing, line = end))
 }
 
 /// Parses an expiry date into days since 1970. Returns `Some(None)` for `never`.
@@ -201,11 +181,11 @@ pub(crate) mod tests {
             license.signed_text.starts_with("comment=a\nissuer=b\n")
                 && license.signed_text.ends_with("expire=never\n")
         );
-        assert_eq!(License::parse("x"), Err(LicenseError::MissingMarker(BEGIN_MARKER)));
-        assert_eq!(License::parse(&file("nonsense")), Err(LicenseError::Entry(10)));
-        assert_eq!(License::parse(&file("")), Err(LicenseError::TooFewEntries(9)));
+        assert_eq!(License::parse("x"), Err(text!(error_line_line_missing, line = BEGIN_MARKER)));
+        assert_eq!(License::parse(&file("nonsense")), Err(text!(error_line_line_no, line = 10)));
+        assert_eq!(License::parse(&file("")), Err(text!(error_expected_at_least_10, found = 9)));
         let corrupt = file("expire=never").replace("AAEC", "***");
-        assert_eq!(License::parse(&corrupt), Err(LicenseError::InvalidSignature));
+        assert_eq!(License::parse(&corrupt), Err(text!(error_signature_not_valid_base64)));
     }
 
     #[test]

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use tessera_texts::text;
+use tessera_texts::{Text, text};
 
 /// The value of an action as written. Its meaning depends on the action's type.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,28 +38,14 @@ impl RawValue {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ActionMap(BTreeMap<Box<str>, RawValue>);
 
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", tessera_texts::Text::from(self))]
-pub enum ActionParseError {
-    UnclosedQuote(char),
-    ConflictingValues(Box<str>),
-}
-
-impl From<&ActionParseError> for tessera_texts::Text {
-    fn from(error: &ActionParseError) -> Self {
-        match error {
-            ActionParseError::UnclosedQuote(quote) => text!(error_unclosed_quote_quote_use, quote),
-            ActionParseError::ConflictingValues(name) => text!(error_name_appears_twice_with, name),
-        }
-    }
-}
-
 impl ActionMap {
-    pub fn parse(text: &str) -> Result<Self, ActionParseError> {
+    pub fn parse(text: &str) -> Result<Self, Text> {
         let mut items = Self::default();
         for (key, written) in parse_items(text)? {
             match items.0.get(&key) {
-                Some(earlier) if *earlier != written => return Err(ActionParseError::ConflictingValues(key)),
+                Some(earlier) if *earlier != written => {
+                    return Err(text!(error_name_appears_twice_with, name = key));
+                }
                 Some(_) => {}
                 None => {
                     items.0.insert(key, written);
@@ -70,7 +56,7 @@ impl ActionMap {
     }
 
     /// Parses an action field that may repeat keys, as in scope `reporting`. The first value wins.
-    pub fn parse_allowing_duplicates(text: &str) -> Result<Self, ActionParseError> {
+    pub fn parse_allowing_duplicates(text: &str) -> Result<Self, Text> {
         let mut items = Self::default();
         for (key, written) in parse_items(text)? {
             items.0.entry(key).or_insert(written);
@@ -102,7 +88,7 @@ impl ActionMap {
 }
 
 /// Parses the items in their original order.
-pub fn parse_items(text: &str) -> Result<Vec<(Box<str>, RawValue)>, ActionParseError> {
+pub fn parse_items(text: &str) -> Result<Vec<(Box<str>, RawValue)>, Text> {
     let mut found = Vec::new();
     for piece in split(text)? {
         let (key, value) = match piece.equals_sign_position {
@@ -138,7 +124,7 @@ pub(super) struct RawItem<'a> {
 }
 
 /// Splits at commas outside of quotes.
-pub(super) fn split(text: &str) -> Result<Vec<RawItem<'_>>, ActionParseError> {
+pub(super) fn split(text: &str) -> Result<Vec<RawItem<'_>>, Text> {
     let mut found = Vec::new();
     let mut quote: Option<char> = None;
     let mut start = 0;
@@ -160,7 +146,7 @@ pub(super) fn split(text: &str) -> Result<Vec<RawItem<'_>>, ActionParseError> {
         }
     }
     if let Some(open) = quote {
-        return Err(ActionParseError::UnclosedQuote(open));
+        return Err(text!(error_unclosed_quote_quote_use, quote = open));
     }
     found.push(RawItem { text: text.get(start..).unwrap_or_default(), equals_sign_position: equals });
     Ok(found)
@@ -292,15 +278,15 @@ mod tests {
     #[test]
     fn reports_syntax_errors() {
         for (action, error) in [
-            ("delete=\"12 ,  3", ActionParseError::UnclosedQuote('"')),
-            ("It's=1", ActionParseError::UnclosedQuote('\'')),
-            ("smstext=It's <otp>", ActionParseError::UnclosedQuote('\'')),
-            ("a=1,a=2", ActionParseError::ConflictingValues("a".into())),
-            ("a, a=true", ActionParseError::ConflictingValues("a".into())),
-            ("a, !a", ActionParseError::ConflictingValues("a".into())),
-            ("a='b\"c'd\"", ActionParseError::UnclosedQuote('"')),
-            ("a=x\"'\"'\"", ActionParseError::UnclosedQuote('\'')),
-            ("a=\"'\"x'y'\"z\"'", ActionParseError::UnclosedQuote('\'')),
+            ("delete=\"12 ,  3", text!(error_unclosed_quote_quote_use, quote = '"')),
+            ("It's=1", text!(error_unclosed_quote_quote_use, quote = '\'')),
+            ("smstext=It's <otp>", text!(error_unclosed_quote_quote_use, quote = '\'')),
+            ("a=1,a=2", text!(error_name_appears_twice_with, name = "a")),
+            ("a, a=true", text!(error_name_appears_twice_with, name = "a")),
+            ("a, !a", text!(error_name_appears_twice_with, name = "a")),
+            ("a='b\"c'd\"", text!(error_unclosed_quote_quote_use, quote = '"')),
+            ("a=x\"'\"'\"", text!(error_unclosed_quote_quote_use, quote = '\'')),
+            ("a=\"'\"x'y'\"z\"'", text!(error_unclosed_quote_quote_use, quote = '\'')),
         ] {
             assert_eq!(ActionMap::parse(action), Err(error), "{action}");
         }

@@ -1,38 +1,18 @@
 //! Detects policy changes that would leave no administrator able to change the configuration.
 
-use tessera_texts::{Text, text};
+use tessera_texts::{Label, msg};
 
 use super::scope::Scope;
 use super::set::Policy;
 
-/// Why a change to a system policy may lock administrators out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
-pub enum Lockout {
-    NoUser,
-    NoRealm,
-    /// No administrator would be able to change the configuration.
-    NoWriter,
-}
-
-impl From<&Lockout> for Text {
-    fn from(error: &Lockout) -> Self {
-        match error {
-            Lockout::NoUser => text!(error_policy_no_user),
-            Lockout::NoRealm => text!(error_policy_no_realm),
-            Lockout::NoWriter => text!(error_no_active_system_policy),
-        }
-    }
-}
-
-/// Checks whether a change to a system policy could lock administrators out.
+/// Returns the reason if a change to a system policy could lock administrators out.
 ///
 /// `changed` is the policy being written or deleted, and `others` are all remaining policies.
 pub fn lockout_risk<'a, P: Iterator<Item = &'a Policy>>(
     others: P,
     changed: &Policy,
     is_save: bool,
-) -> Option<Lockout> {
+) -> Option<Label> {
     let is_system = |policy: &Policy| policy.scope == Some(Scope::System);
     let mut has_policy = false;
     let mut has_writer = false;
@@ -47,15 +27,15 @@ pub fn lockout_risk<'a, P: Iterator<Item = &'a Policy>>(
         count(changed);
     }
     if has_policy && !has_writer {
-        return Some(Lockout::NoWriter);
+        return Some(msg::error_no_active_system_policy);
     }
     if !is_system(changed) {
         return None;
     }
     if changed.fields.realm.trim().is_empty() {
-        return Some(Lockout::NoRealm);
+        return Some(msg::error_policy_no_realm);
     }
-    changed.fields.user.trim().is_empty().then_some(Lockout::NoUser)
+    changed.fields.user.trim().is_empty().then_some(msg::error_policy_no_user)
 }
 
 #[cfg(test)]
@@ -87,18 +67,18 @@ mod tests {
         let other = policy("o", "admin", "*", "bob", "True");
         let no_user = policy("n", "system", "write", "", "False");
         for (others, changed, remains, expected) in [
-            (vec![], &reader, true, Some(Lockout::NoWriter)),
+            (vec![], &reader, true, Some(msg::error_no_active_system_policy)),
             (vec![], &writer, true, None),
             (vec![], &all, true, None),
             (vec![&writer], &reader, true, None),
-            (vec![&inactive], &reader, true, Some(Lockout::NoWriter)),
-            (vec![&reader], &writer, false, Some(Lockout::NoWriter)),
-            (vec![&reader], &inactive, true, Some(Lockout::NoWriter)),
+            (vec![&inactive], &reader, true, Some(msg::error_no_active_system_policy)),
+            (vec![&reader], &writer, false, Some(msg::error_no_active_system_policy)),
+            (vec![&reader], &inactive, true, Some(msg::error_no_active_system_policy)),
             (vec![&other], &writer, false, None),
             (vec![], &writer, false, None),
-            (vec![&writer], &no_user, true, Some(Lockout::NoUser)),
-            (vec![], &no_user, false, Some(Lockout::NoUser)),
-            (vec![&reader], &other, true, Some(Lockout::NoWriter)),
+            (vec![&writer], &no_user, true, Some(msg::error_policy_no_user)),
+            (vec![], &no_user, false, Some(msg::error_policy_no_user)),
+            (vec![&reader], &other, true, Some(msg::error_no_active_system_policy)),
             (vec![], &other, true, None),
         ] {
             let reason = lockout_risk(others.iter().copied(), changed, remains);
@@ -106,6 +86,6 @@ mod tests {
         }
         let mut no_realm = writer;
         no_realm.fields.realm = " ".into();
-        assert_eq!(lockout_risk([].iter().copied(), &no_realm, true), Some(Lockout::NoRealm));
+        assert_eq!(lockout_risk([].iter().copied(), &no_realm, true), Some(msg::error_policy_no_realm));
     }
 }

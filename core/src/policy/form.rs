@@ -1,6 +1,8 @@
 //! Conversion between a policy's action string and form fields.
 
-use super::action_syntax::{ActionParseError, RawValue, parse_items, quoted, split};
+use tessera_texts::Text;
+
+use super::action_syntax::{RawValue, parse_items, quoted, split};
 use super::catalogue;
 use super::scope::Scope;
 use super::value::{ActionValue as _, ValueType};
@@ -46,7 +48,7 @@ pub fn value(scope: Option<Scope>, key: &str, raw: &RawValue) -> String {
 }
 
 /// Parses an action string into form entries, in order.
-pub fn entries(scope: Option<Scope>, column: &str) -> Result<Vec<Entry>, ActionParseError> {
+pub fn entries(scope: Option<Scope>, column: &str) -> Result<Vec<Entry>, Text> {
     let items = parse_items(column)?.into_iter();
     Ok(items.map(|(key, raw)| Entry { value: value(scope, &key, &raw), key: key.into() }).collect())
 }

@@ -6,8 +6,9 @@
 use std::convert::Infallible;
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, percent_encode};
+use tessera_texts::Text;
 
-use super::action_syntax::{ActionParseError, RawValue, parse_items, quoted, split};
+use super::action_syntax::{RawValue, parse_items, quoted, split};
 use super::catalogue::authentication::FORWARD_SERVER;
 use crate::local_host::needs_signed_replies;
 use crate::secret::Sealed;
@@ -26,7 +27,7 @@ const ALLOW_UNSIGNED: &str = "allow_unsigned";
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ForwardError<E> {
     #[error(transparent)]
-    Items(#[from] ActionParseError),
+    Items(#[from] Text),
     #[error("failed to encrypt the secret")]
     Seal(E),
 }

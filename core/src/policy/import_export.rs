@@ -13,62 +13,6 @@ use crate::record::PolicyV1;
 /// The keys of a section, in the order in which they are written.
 const KEYS: [&str; 8] = ["action", "scope", "realm", "user", "time", "client", "active", "name"];
 
-/// An error in a policy file. Line numbers are 1-based.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
-pub enum ImportError {
-    Empty,
-    /// The line is not a section, an assignment or a comment.
-    InvalidLine(usize),
-    /// A `key = value` line appears before the first section header.
-    NoSection(usize),
-    /// A duplicate section or key.
-    Duplicate {
-        line: usize,
-        name: String,
-    },
-    Unknown {
-        line: usize,
-        key: String,
-    },
-    /// `active` is not a boolean.
-    InvalidActiveValue {
-        line: usize,
-        problem: String,
-    },
-    CurlyQuotes(usize),
-    /// A closing quote is missing or is followed by extra text.
-    InvalidQuoting(usize),
-    /// A `#` that may begin either a comment or a part of the value.
-    UnquotedHashSign(usize),
-    /// A section without a required key.
-    Missing {
-        policy: String,
-        key: &'static str,
-    },
-}
-
-impl From<&ImportError> for Text {
-    fn from(error: &ImportError) -> Self {
-        match error {
-            ImportError::Empty => text!(error_file_contains_no_policies),
-            ImportError::InvalidLine(line) => text!(error_line_line_expected_name, line),
-            ImportError::NoSection(line) => text!(error_line_line_expected_name_section, line),
-            ImportError::Duplicate { line, name } => text!(error_line_line_name_appears, line, name),
-            ImportError::Unknown { line, key } => {
-                text!(error_line_line_unknown_key, line, key, known = KEYS.join(", "))
-            }
-            ImportError::InvalidActiveValue { line, problem } => {
-                text!(error_line_line_problem, line, problem)
-            }
-            ImportError::CurlyQuotes(line) => text!(error_line_line_use_straight, line),
-            ImportError::InvalidQuoting(line) => text!(error_line_line_quotation_marks, line),
-            ImportError::UnquotedHashSign(line) => text!(error_line_line_quote_value, line),
-            ImportError::Missing { policy, key } => text!(error_policy_policy_no_key, policy, key),
-        }
-    }
-}
-
 #[must_use]
 pub fn export<'a, P: IntoIterator<Item = &'a Policy>>(policies: P) -> String {
     let mut file = String::new();
@@ -111,7 +55,7 @@ fn quoted(value: &str) -> String {
 }
 
 /// Parses a policy file, preserving the order of the policies.
-pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
+pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, Text> {
     // A file without any LF uses classic Mac line endings.
     let line_end = if file.contains('\n') { '\n' } else { '\r' };
     let mut reader = Reader { rest: file.trim_start_matches('\u{feff}'), line: 0, line_end, key: "" };
@@ -124,33 +68,36 @@ pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
         if let Some(name) = parse_section_header(text) {
             let name = name.trim().to_owned();
             if sections.iter().any(|(earlier, _)| *earlier == name) {
-                return Err(ImportError::Duplicate { line: reader.line, name });
+                return Err(text!(error_line_line_name_appears, line = reader.line, name));
             }
             sections.push((name, BTreeMap::new()));
             continue;
         }
         let Some((key, value)) = text.split_once('=') else {
-            return Err(ImportError::InvalidLine(reader.line));
+            return Err(text!(error_line_line_expected_name, line = reader.line));
         };
         let key = key.trim();
         let line = reader.line;
         reader.key = key;
         let value = reader.value(value.trim())?;
-        let Some((_, keys)) = sections.last_mut() else { return Err(ImportError::NoSection(line)) };
+        let Some((_, keys)) = sections.last_mut() else {
+            return Err(text!(error_line_line_expected_name_section, line));
+        };
         let known = KEYS.iter().find(|known| known.eq_ignore_ascii_case(key));
-        let key = *known.ok_or_else(|| ImportError::Unknown { line, key: key.to_owned() })?;
+        let key =
+            *known.ok_or_else(|| text!(error_line_line_unknown_key, line, key, known = KEYS.join(", ")))?;
         let value = match key {
             "active" => normalize_active(&value)
-                .map_err(|error| ImportError::InvalidActiveValue { line, problem: error.to_string() })?
+                .map_err(|problem| text!(error_line_line_problem, line, problem))?
                 .to_owned(),
             _ => value,
         };
         if keys.insert(key, value).is_some() {
-            return Err(ImportError::Duplicate { line, name: key.to_owned() });
+            return Err(text!(error_line_line_name_appears, line, name = key));
         }
     }
     if sections.is_empty() {
-        return Err(ImportError::Empty);
+        return Err(text!(error_file_contains_no_policies));
     }
     sections.into_iter().map(|(name, keys)| record(&name, &keys).map(|record| (name, record))).collect()
 }
@@ -161,9 +108,9 @@ fn parse_section_header(text: &str) -> Option<&str> {
     (rest.is_empty() || rest.starts_with('#')).then_some(name)
 }
 
-fn record(policy: &str, keys: &BTreeMap<&str, String>) -> Result<PolicyV1, ImportError> {
+fn record(policy: &str, keys: &BTreeMap<&str, String>) -> Result<PolicyV1, Text> {
     let required = |key: &'static str| {
-        let missing = || ImportError::Missing { policy: policy.to_owned(), key };
+        let missing = || text!(error_policy_policy_no_key, policy, key);
         keys.get(key).map(|value| value.as_str().into()).ok_or_else(missing)
     };
     let or = |key: &str, fallback: &str| -> Box<str> {
@@ -200,18 +147,19 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses a value. Triple-quoted values may span several lines.
-    fn value(&mut self, text: &'a str) -> Result<String, ImportError> {
+    fn value(&mut self, text: &'a str) -> Result<String, Text> {
         for quotes in ["'''", "\"\"\""] {
             if let Some(rest) = text.strip_prefix(quotes) {
                 return self.read_multiline(rest, quotes);
             }
         }
+        // This may begin either a comment or the value.
         if text.starts_with('#') {
-            return Err(ImportError::UnquotedHashSign(self.line));
+            return Err(text!(error_line_line_quote_value, line = self.line));
         }
         let is_curly = |c: char| matches!(c, '\u{2018}'..='\u{201f}' | '\u{ab}' | '\u{bb}');
         if text.starts_with(is_curly) && text.ends_with(is_curly) {
-            return Err(ImportError::CurlyQuotes(self.line));
+            return Err(text!(error_line_line_use_straight, line = self.line));
         }
         if text.starts_with(['"', '\'']) {
             self.quoted(text)
@@ -220,7 +168,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn read_multiline(&mut self, first: &'a str, quotes: &str) -> Result<String, ImportError> {
+    fn read_multiline(&mut self, first: &'a str, quotes: &str) -> Result<String, Text> {
         let start_line = self.line;
         let mut value = String::new();
         let mut line = first;
@@ -231,12 +179,13 @@ impl<'a> Reader<'a> {
             }
             value.push_str(line);
             value.push('\n');
-            line = self.next_line().ok_or(ImportError::InvalidQuoting(start_line))?;
+            line =
+                self.next_line().ok_or_else(|| text!(error_line_line_quotation_marks, line = start_line))?;
         }
     }
 
     /// Parses one or more comma-separated quoted values and joins them.
-    fn quoted(&self, text: &str) -> Result<String, ImportError> {
+    fn quoted(&self, text: &str) -> Result<String, Text> {
         let mut values: Vec<&str> = Vec::new();
         let mut rest = text;
         loop {
@@ -249,10 +198,12 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn parse_element<'t>(&self, text: &'t str) -> Result<(&'t str, &'t str), ImportError> {
+    fn parse_element<'t>(&self, text: &'t str) -> Result<(&'t str, &'t str), Text> {
         for quote in ['"', '\''] {
             if let Some(rest) = text.strip_prefix(quote) {
-                return rest.split_once(quote).ok_or(ImportError::InvalidQuoting(self.line));
+                return rest
+                    .split_once(quote)
+                    .ok_or_else(|| text!(error_line_line_quotation_marks, line = self.line));
             }
         }
         let text = self.strip_comment(text)?;
@@ -261,25 +212,25 @@ impl<'a> Reader<'a> {
     }
 
     /// Strips a trailing comment from an unquoted value.
-    fn strip_comment<'t>(&self, text: &'t str) -> Result<&'t str, ImportError> {
+    fn strip_comment<'t>(&self, text: &'t str) -> Result<&'t str, Text> {
         // These values can have a `#` after a space, as in `alice, #department == sales`.
         let takes_hash_signs = ["user", "action"].iter().any(|name| name.eq_ignore_ascii_case(self.key));
         let mut before_signs = text.match_indices('#').filter_map(|(at, _)| text.get(..at));
         match before_signs.find(|before| before.is_empty() || before.ends_with(char::is_whitespace)) {
-            Some(_) if takes_hash_signs => Err(ImportError::UnquotedHashSign(self.line)),
+            Some(_) if takes_hash_signs => Err(text!(error_line_line_quote_value, line = self.line)),
             before => Ok(before.unwrap_or(text).trim()),
         }
     }
 
-    fn expect_line_end(&self, rest: &str, value: String) -> Result<String, ImportError> {
+    fn expect_line_end(&self, rest: &str, value: String) -> Result<String, Text> {
         let rest = rest.trim();
         if rest.starts_with('#') && self.key.eq_ignore_ascii_case("user") {
             // This may be a condition, without which the policy would apply to more users.
-            Err(ImportError::UnquotedHashSign(self.line))
+            Err(text!(error_line_line_quote_value, line = self.line))
         } else if rest.is_empty() || rest.starts_with('#') {
             Ok(value)
         } else {
-            Err(ImportError::InvalidQuoting(self.line))
+            Err(text!(error_line_line_quotation_marks, line = self.line))
         }
     }
 }
@@ -379,7 +330,11 @@ scope = authentication
             "user = \"alice\", *@office #mobile, bob",
             "action = smstext=Ticket #4 code <otp>",
         ] {
-            assert_eq!(import(&format!("[a]\n{line}")), Err(ImportError::UnquotedHashSign(2)), "{line}");
+            assert_eq!(
+                import(&format!("[a]\n{line}")),
+                Err(text!(error_line_line_quote_value, line = 2)),
+                "{line}"
+            );
         }
         let policy = import_single(
             "[a]\nscope = x\naction = \"smstext=Ticket #4\" # why\nuser = *@office#mobile\nrealm = \"a\", b # not c, d",
@@ -435,21 +390,27 @@ scope = authentication
     #[test]
     fn errors_report_line_numbers() {
         for (file, error) in [
-            ("", ImportError::Empty),
-            ("# nothing\n", ImportError::Empty),
-            ("action = a", ImportError::NoSection(1)),
-            ("[a]\nscope = x", ImportError::Missing { policy: "a".into(), key: "action" }),
-            ("[a]\naction = x", ImportError::Missing { policy: "a".into(), key: "scope" }),
-            ("[a]\nnonsense", ImportError::InvalidLine(2)),
-            ("[a]\naction = \"x", ImportError::InvalidQuoting(2)),
-            ("[a]\naction = \"x\" y", ImportError::InvalidQuoting(2)),
-            ("[a]\naction = '''x\n", ImportError::InvalidQuoting(2)),
-            ("[a]\nuser = #mobile", ImportError::UnquotedHashSign(2)),
-            ("[a]\n[a]", ImportError::Duplicate { line: 2, name: "a".into() }),
-            ("[a]\nuser = x\nUser = y", ImportError::Duplicate { line: 3, name: "user".into() }),
-            ("[a]\nrelam = x", ImportError::Unknown { line: 2, key: "relam".into() }),
-            ("[a]\n\nrealm: x = y", ImportError::Unknown { line: 3, key: "realm: x".into() }),
-            ("[a]\nrealm = “office”", ImportError::CurlyQuotes(2)),
+            ("", text!(error_file_contains_no_policies)),
+            ("# nothing\n", text!(error_file_contains_no_policies)),
+            ("action = a", text!(error_line_line_expected_name_section, line = 1)),
+            ("[a]\nscope = x", text!(error_policy_policy_no_key, policy = "a", key = "action")),
+            ("[a]\naction = x", text!(error_policy_policy_no_key, policy = "a", key = "scope")),
+            ("[a]\nnonsense", text!(error_line_line_expected_name, line = 2)),
+            ("[a]\naction = \"x", text!(error_line_line_quotation_marks, line = 2)),
+            ("[a]\naction = \"x\" y", text!(error_line_line_quotation_marks, line = 2)),
+            ("[a]\naction = '''x\n", text!(error_line_line_quotation_marks, line = 2)),
+            ("[a]\nuser = #mobile", text!(error_line_line_quote_value, line = 2)),
+            ("[a]\n[a]", text!(error_line_line_name_appears, line = 2, name = "a")),
+            ("[a]\nuser = x\nUser = y", text!(error_line_line_name_appears, line = 3, name = "user")),
+            (
+                "[a]\nrelam = x",
+                text!(error_line_line_unknown_key, line = 2, key = "relam", known = KEYS.join(", ")),
+            ),
+            (
+                "[a]\n\nrealm: x = y",
+                text!(error_line_line_unknown_key, line = 3, key = "realm: x", known = KEYS.join(", ")),
+            ),
+            ("[a]\nrealm = “office”", text!(error_line_line_use_straight, line = 2)),
         ] {
             assert_eq!(import(file), Err(error), "{file}");
         }

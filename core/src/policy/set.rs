@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use tessera_texts::{Text, text};
 
-use super::action_syntax::{ActionMap, ActionParseError};
+use super::action_syntax::ActionMap;
 use super::catalogue::authentication::FORWARD_TIMEOUT;
 use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
 use super::catalogue::{self, Action};
-use super::condition::client::{ClientCondition, InvalidClient};
+use super::condition::client::ClientCondition;
 use super::condition::realm::RealmCondition;
-use super::condition::time::{InvalidTime, TimeCondition};
-use super::condition::user::{InvalidUser, UserCondition};
+use super::condition::time::TimeCondition;
+use super::condition::user::UserCondition;
 use super::radius_reply::RadiusReply;
 use super::role::{Assignment, Holder, PERMISSION_SCOPES, Role};
 use super::scope::Scope;
@@ -78,23 +78,15 @@ pub(super) fn none_as_empty(text: &str) -> &str {
 
 /// A parse error in one column of a stored policy. Any lookup that evaluates this column fails.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
 pub enum ColumnError {
-    Action(#[from] ActionParseError),
-    User(#[from] InvalidUser),
-    Client(#[from] InvalidClient),
-    Time(#[from] InvalidTime),
-}
-
-impl From<&ColumnError> for Text {
-    fn from(error: &ColumnError) -> Self {
-        match error {
-            ColumnError::Action(problem) => text!(error_action_problem, problem = Text::from(problem)),
-            ColumnError::User(problem) => text!(error_user_problem, problem = Text::from(problem)),
-            ColumnError::Client(client) => text!(error_client_problem, problem = Text::from(client)),
-            ColumnError::Time(problem) => text!(error_time_problem, problem = Text::from(problem)),
-        }
-    }
+    #[error("{}", text!(error_action_problem, problem = .0))]
+    Action(Text),
+    #[error("{}", text!(error_user_problem, problem = .0))]
+    User(Text),
+    #[error("{}", text!(error_client_problem, problem = .0))]
+    Client(Text),
+    #[error("{}", text!(error_time_problem, problem = .0))]
+    Time(Text),
 }
 
 #[derive(Clone, Debug)]
@@ -138,11 +130,11 @@ impl Policy {
             scope,
             account: None,
             is_valid: false,
-            items: items.map_err(ColumnError::from),
+            items: items.map_err(ColumnError::Action),
             realm: RealmCondition::parse(&fields.realm),
-            user: UserCondition::parse(&fields.user).map_err(ColumnError::from),
-            client: ClientCondition::parse(&fields.client).map_err(ColumnError::from),
-            time: TimeCondition::parse(&fields.time).map_err(ColumnError::from),
+            user: UserCondition::parse(&fields.user).map_err(ColumnError::User),
+            client: ClientCondition::parse(&fields.client).map_err(ColumnError::Client),
+            time: TimeCondition::parse(&fields.time).map_err(ColumnError::Time),
             fields,
             record,
         };

@@ -6,7 +6,7 @@ use super::action_syntax::{ActionMap, RawValue};
 use super::catalogue::authentication::{AUTH_CACHE, OTP_SEPARATOR};
 use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
 use super::catalogue::{self, AllowedValues, Definition, admin};
-use super::condition::time::{self, InvalidTime};
+use super::condition::time;
 use super::radius_reply::RadiusReply;
 use super::scope::Scope;
 use super::set::none_as_empty;
@@ -45,34 +45,25 @@ impl From<&InvalidAction> for Text {
     }
 }
 
-/// An invalid `active` or `time` column.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum InvalidColumn {
-    #[error("active: '{0}' is not a boolean; use True or False")]
-    Active(Box<str>),
-    #[error("time: {0}")]
-    Time(#[from] InvalidTime),
-}
-
 /// Normalizes the `active` column. In stored policies, `True` is the only word that means active.
-pub fn normalize_active(text: &str) -> Result<&str, InvalidColumn> {
+pub fn normalize_active(text: &str) -> Result<&str, String> {
     if none_as_empty(text).is_empty() || matches!(text.trim(), word if word.eq_ignore_ascii_case("true")) {
         return Ok(text.trim());
     }
     match parse_switch(text) {
         Some(true) => Ok("True"),
         Some(false) => Ok("False"),
-        None => Err(InvalidColumn::Active(text.into())),
+        None => Err(format!("active: '{text}' is not a boolean; use True or False")),
     }
 }
 
 /// Converts a policy to its stored form, which nodes of all versions interpret identically.
-pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, InvalidColumn> {
+pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, String> {
     let active = normalize_active(&record.active)?.into();
     let time = if none_as_empty(&record.time).is_empty() {
         record.time
     } else {
-        time::normalize(&record.time)?.into()
+        time::normalize(&record.time).map_err(|error| format!("time: {error}"))?.into()
     };
     Ok(PolicyV1 { active, time, ..record })
 }
@@ -211,7 +202,8 @@ mod tests {
             assert_eq!(normalize_policy(record).map(|record| record.active), Ok(stored.into()), "{text}");
         }
         for text in ["2", "maybe", "Flase", "wahr"] {
-            assert_eq!(normalize_active(text), Err(InvalidColumn::Active(text.into())));
+            let expected = format!("active: '{text}' is not a boolean; use True or False");
+            assert_eq!(normalize_active(text), Err(expected));
         }
     }
 

@@ -6,27 +6,6 @@ use encoding_rs::{Encoding, UTF_8};
 use tessera_texts::{Text, text};
 use zeroize::Zeroizing;
 
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
-pub enum EncodingError {
-    NotUtf8(usize),
-    Nul,
-    /// The content does not match the declared encoding.
-    Mismatch(&'static str),
-    Unknown(String),
-}
-
-impl From<&EncodingError> for Text {
-    fn from(error: &EncodingError) -> Self {
-        match error {
-            EncodingError::NotUtf8(line) => text!(error_line_line_not_valid, line),
-            EncodingError::Nul => text!(error_file_contains_nul_characters),
-            EncodingError::Mismatch(encoding) => text!(error_file_not_valid_encoding, encoding),
-            EncodingError::Unknown(name) => text!(error_unknown_encoding_name_supported, name),
-        }
-    }
-}
-
 /// Decodes UTF-8, falling back to Windows-1252. Clients that claim to send Latin-1 send Windows-1252 in practice.
 #[must_use]
 pub fn decode_utf8_or_windows_1252(bytes: &[u8]) -> String {
@@ -44,21 +23,23 @@ pub fn decode_utf8_or_windows_1252(bytes: &[u8]) -> String {
 /// Decodes a file in the encoding that its byte order mark, `label` or its XML declaration names, or else as UTF-8.
 ///
 /// `label` is a WHATWG encoding label, or empty. The result has no byte order mark.
-pub fn decode_text(file: Vec<u8>, label: &str) -> Result<String, EncodingError> {
+pub fn decode_text(file: Vec<u8>, label: &str) -> Result<String, Text> {
     let mut file = Zeroizing::new(file);
     let named = match label.trim() {
         "" => declared_encoding(&file).unwrap_or(UTF_8),
         label => Encoding::for_label(label.as_bytes())
-            .ok_or_else(|| EncodingError::Unknown(label.chars().take(40).collect()))?,
+            .ok_or_else(|| text!(error_unknown_encoding_name_supported, name = format!("{label:.40}")))?,
     };
     let (text, encoding, is_malformed) = named.decode(&file);
+    let mismatch = || text!(error_file_not_valid_encoding, encoding = encoding.name());
     if is_malformed && encoding == UTF_8 {
         let valid = file.iter().take(Encoding::utf8_valid_up_to(&file));
-        return Err(EncodingError::NotUtf8(1 + valid.filter(|byte| **byte == b'\n').count()));
+        let line = 1 + valid.filter(|byte| **byte == b'\n').count();
+        return Err(text!(error_line_line_not_valid, line));
     } else if is_malformed {
-        return Err(EncodingError::Mismatch(encoding.name()));
+        return Err(mismatch());
     } else if text.contains('\0') {
-        return Err(EncodingError::Nul);
+        return Err(text!(error_file_contains_nul_characters));
     }
     let mark = match text {
         Cow::Owned(text) => return Ok(text),
@@ -66,7 +47,7 @@ pub fn decode_text(file: Vec<u8>, label: &str) -> Result<String, EncodingError> 
     };
     // A file may have 256 MiB, so its memory is reused.
     file.drain(..mark);
-    String::from_utf8(std::mem::take(&mut *file)).map_err(|_| EncodingError::Mismatch(encoding.name()))
+    String::from_utf8(std::mem::take(&mut *file)).map_err(|_| mismatch())
 }
 
 /// Returns the encoding from an XML declaration (XML 1.0, section 4.3.3).
@@ -105,24 +86,39 @@ mod tests {
             }
         }
         assert_eq!(decode_text(TEXT.into(), "").as_deref(), Ok(TEXT));
-        assert_eq!(decode_text(utf16("A1", u16::to_le_bytes), ""), Err(EncodingError::Nul));
+        assert_eq!(
+            decode_text(utf16("A1", u16::to_le_bytes), ""),
+            Err(text!(error_file_contains_nul_characters))
+        );
         assert_eq!(decode_text(utf16(TEXT, u16::to_le_bytes), "utf-16le").as_deref(), Ok(TEXT));
         assert_eq!(decode_text(Vec::new(), ""), Ok(String::new()));
-        assert_eq!(decode_text(vec![0xff, 0xfe, b'a'], ""), Err(EncodingError::Mismatch("UTF-16LE")));
+        assert_eq!(
+            decode_text(vec![0xff, 0xfe, b'a'], ""),
+            Err(text!(error_file_not_valid_encoding, encoding = "UTF-16LE"))
+        );
     }
 
     /// `ü` is 0xfc in Windows-1252 and 0x9f in Mac Roman, according to the Unicode Consortium's tables.
     #[test]
     fn legacy_encodings_require_label() {
         let ansi = b"A1,M\xfcller\n".to_vec();
-        assert_eq!(decode_text(b"A1\nA2,M\xfcller\n".to_vec(), ""), Err(EncodingError::NotUtf8(2)));
+        assert_eq!(
+            decode_text(b"A1\nA2,M\xfcller\n".to_vec(), ""),
+            Err(text!(error_line_line_not_valid, line = 2))
+        );
         for name in ["windows-1252", "ISO-8859-1", " latin1 "] {
             assert_eq!(decode_text(ansi.clone(), name).as_deref(), Ok("A1,Müller\n"), "{name}");
         }
         assert_eq!(decode_text(b"M\x9fller".to_vec(), "macintosh").as_deref(), Ok("Müller"));
-        assert_eq!(decode_text(ansi.clone(), "utf-8"), Err(EncodingError::NotUtf8(1)));
-        assert_eq!(decode_text(ansi, "klingon"), Err(EncodingError::Unknown("klingon".to_owned())));
-        assert_eq!(decode_text(b"\xff\xff".to_vec(), "shift_jis"), Err(EncodingError::Mismatch("Shift_JIS")));
+        assert_eq!(decode_text(ansi.clone(), "utf-8"), Err(text!(error_line_line_not_valid, line = 1)));
+        assert_eq!(
+            decode_text(ansi, "klingon"),
+            Err(text!(error_unknown_encoding_name_supported, name = "klingon"))
+        );
+        assert_eq!(
+            decode_text(b"\xff\xff".to_vec(), "shift_jis"),
+            Err(text!(error_file_not_valid_encoding, encoding = "Shift_JIS"))
+        );
     }
 
     #[test]
@@ -136,6 +132,6 @@ mod tests {
             assert_eq!(decode_text(encode(&text, encoding), ""), Ok(text));
         }
         let undeclared = encode("<?xml version=\"1.0\"?>\n<a>Größe</a>", encoding_rs::WINDOWS_1252);
-        assert_eq!(decode_text(undeclared, ""), Err(EncodingError::NotUtf8(2)));
+        assert_eq!(decode_text(undeclared, ""), Err(text!(error_line_line_not_valid, line = 2)));
     }
 }

@@ -1,6 +1,6 @@
 //! The event schema, its formats, and the rules for saving sinks.
 
-use tessera_core::audit::event::destination::{Destination, UrlError};
+use tessera_core::audit::event::destination::Destination;
 use tessera_core::audit::event::webhook::{Payload, signing_key};
 use tessera_core::audit::event::{Event, EventRow, syslog};
 use tessera_core::configuration::Configuration;
@@ -9,6 +9,7 @@ use tessera_core::decide::system::sinks::{RemoveSink, SetSink};
 use tessera_core::record::{Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret};
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
+use tessera_texts::text;
 
 use crate::state::TestState;
 
@@ -124,12 +125,12 @@ fn urls_are_parsed_or_rejected_with_the_cause() {
         ("TLS://Siem.example", Ok("siem.example:6514")),
         ("tcp://[2001:db8::1]", Ok("[2001:db8::1]:514")),
         ("https://siem.example:8443/a@b?c", Ok("siem.example:8443")),
-        ("udp://siem.example", Err(UrlError::Scheme)),
-        ("https://a:b@siem.example", Err(UrlError::Credentials)),
-        ("tcp://2001:db8::1", Err(UrlError::Host)),
-        ("tcp://siem.example:65536", Err(UrlError::Port)),
-        ("tcp://siem.example/a", Err(UrlError::Path)),
-        ("http://siem.example/\r\n", Err(UrlError::Characters)),
+        ("udp://siem.example", Err(text!(error_must_start_with_tls))),
+        ("https://a:b@siem.example", Err(text!(error_must_not_contain_user))),
+        ("tcp://2001:db8::1", Err(text!(error_invalid_host_name_put))),
+        ("tcp://siem.example:65536", Err(text!(error_invalid_port))),
+        ("tcp://siem.example/a", Err(text!(error_must_not_path_for))),
+        ("http://siem.example/\r\n", Err(text!(error_must_at_most_url, url_max = 2000))),
     ] {
         assert_eq!(Destination::parse(url).map(|parsed| parsed.to_string()), expected.map(str::to_owned));
     }

@@ -105,6 +105,8 @@ impl PartialEq for Text {
 
 impl Eq for Text {}
 
+impl std::error::Error for Text {}
+
 /// Returns a [`Text`]: `text!(id, name, count = tokens.len())`. A variable can be anything that displays, or another message.
 #[macro_export]
 macro_rules! text {

@@ -18,53 +18,29 @@ pub struct Destination {
     pub port: u16,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
-pub enum UrlError {
-    Scheme,
-    Characters,
-    Credentials,
-    Host,
-    Port,
-    Path,
-}
-
-impl From<&UrlError> for Text {
-    fn from(error: &UrlError) -> Self {
-        match error {
-            UrlError::Scheme => text!(error_must_start_with_tls),
-            UrlError::Characters => text!(error_must_at_most_url, url_max = URL_MAX),
-            UrlError::Credentials => text!(error_must_not_contain_user),
-            UrlError::Host => text!(error_invalid_host_name_put),
-            UrlError::Port => text!(error_invalid_port),
-            UrlError::Path => text!(error_must_not_path_for),
-        }
-    }
-}
-
 impl Destination {
-    pub fn parse(url: &str) -> Result<Self, UrlError> {
+    pub fn parse(url: &str) -> Result<Self, Text> {
         if url.len() > URL_MAX || !url.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(UrlError::Characters);
+            return Err(text!(error_must_at_most_url, url_max = URL_MAX));
         }
-        let url = Url::parse(url).ok_or(UrlError::Scheme)?;
+        let url = Url::parse(url).ok_or(text!(error_must_start_with_tls))?;
         let (is_webhook, uses_tls, default_port) = match url.scheme.to_ascii_lowercase().as_str() {
             "tcp" => (false, false, 514),
             "tls" => (false, true, 6514),
             "http" => (true, false, 80),
             "https" => (true, true, 443),
-            _ => return Err(UrlError::Scheme),
+            _ => return Err(text!(error_must_start_with_tls)),
         };
         if url.userinfo.is_some() {
-            return Err(UrlError::Credentials);
+            return Err(text!(error_must_not_contain_user));
         }
         if !is_webhook && !matches!(url.tail, "" | "/") {
-            return Err(UrlError::Path);
+            return Err(text!(error_must_not_path_for));
         }
-        let port = url.port_or(default_port).filter(|port| *port != 0).ok_or(UrlError::Port)?;
+        let port = url.port_or(default_port).filter(|port| *port != 0).ok_or(text!(error_invalid_port))?;
         // A fully qualified name ends in a dot.
         if !(Url { host: url.host.trim_end_matches('.'), ..url }).has_plain_host() {
-            return Err(UrlError::Host);
+            return Err(text!(error_invalid_host_name_put));
         }
         Ok(Self { is_webhook, uses_tls, host: url.bare_host().to_ascii_lowercase(), port })
     }

@@ -47,7 +47,7 @@ fn lockout(cx: &mut Context<'_>, after: &Arc<Configuration>) -> Result<Option<St
         changes_access = true;
         let others = after.policies.iter().map(Arc::as_ref).filter(|other| other.name != name);
         if let Some(risk) = lockout_risk(others, policy, new.is_some()) {
-            return Ok(Some(format!("policy {name}: {risk}")));
+            return Ok(Some(format!("policy {name}: {}", risk.english())));
         }
     }
     if !changes_access {

@@ -18,7 +18,7 @@ mod write_access;
 
 use std::sync::Arc;
 
-use tessera_texts::{Text, text};
+use tessera_texts::{Label, Text, text};
 
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
@@ -204,7 +204,7 @@ impl PolicyWriter {
     }
 
     fn check_lockout(&self, name: &PolicyName, policy: &Policy, remains: bool) -> Result<(), Refusal> {
-        match lockout_risk(self.other_policies(name), policy, remains) {
+        match lockout_risk(self.other_policies(name), policy, remains).map(Label::english) {
             None => Ok(()),
             Some(reason) => {
                 Err(Refusal::Conflict(text!(error_policy_name_administrators_might, name, reason)))
@@ -286,7 +286,7 @@ pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
         Ok(sealed.to_text())
     });
     sealed.map_err(|error| match error {
-        ForwardError::Items(error) => Stop::from(Refusal::Invalid((&error).into()).about("action")),
+        ForwardError::Items(error) => Stop::from(Refusal::Invalid(error).about("action")),
         ForwardError::Seal(error) => Stop::from(error),
     })
 }
@@ -376,8 +376,7 @@ impl Request for ImportPolicy {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ImportedPolicies, Stop> {
         let file = self.file.as_deref().ok_or(Refusal::MissingParameter("file"))?;
-        let policies =
-            import_export::import(file).map_err(|error| Refusal::Invalid((&error).into()).about("file"))?;
+        let policies = import_export::import(file).map_err(|error| Refusal::Invalid(error).about("file"))?;
         let mut writer = PolicyWriter::new(cx);
         let mut imported = ImportedPolicies::default();
         let mut file = PolicyChanges::new();

@@ -64,16 +64,6 @@ impl Entry {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
-pub struct InvalidClient(Box<str>);
-
-impl From<&InvalidClient> for Text {
-    fn from(InvalidClient(client): &InvalidClient) -> Self {
-        text!(error_client_neither_address_such, client)
-    }
-}
-
 /// Parses an address, or a network with a prefix length or netmask.
 fn parse_network(text: &str) -> Option<IpNet> {
     let (address, size) = match text.split_once('/') {
@@ -90,7 +80,7 @@ fn parse_network(text: &str) -> Option<IpNet> {
 
 impl ClientCondition {
     /// Parses the client column. An empty column matches nothing.
-    pub fn parse(text: &str) -> Result<Self, InvalidClient> {
+    pub fn parse(text: &str) -> Result<Self, Text> {
         let mut condition = Self::default();
         for entry in entries(text, ',') {
             let (negated, text) = split_negation(entry);
@@ -98,7 +88,8 @@ impl ClientCondition {
                 (false, "*") => condition.matches_all = true,
                 (true, "*") => condition.excludes_all = true,
                 (_, text) => {
-                    let parsed = Entry::parse(negated, text).ok_or_else(|| InvalidClient(entry.into()))?;
+                    let parsed = Entry::parse(negated, text)
+                        .ok_or_else(|| text!(error_client_neither_address_such, client = entry))?;
                     condition.entries.push(parsed);
                 }
             }

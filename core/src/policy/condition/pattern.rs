@@ -14,19 +14,6 @@ use crate::text::wildcard::matches_pattern;
 /// Memory limit per regex, so that policies cannot exhaust a node's memory.
 const EXPRESSION_BYTES_MAX: usize = 256 * 1024;
 
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
-pub struct InvalidPattern {
-    expression: Box<str>,
-    problem: Box<str>,
-}
-
-impl From<&InvalidPattern> for Text {
-    fn from(InvalidPattern { expression, problem }: &InvalidPattern) -> Self {
-        text!(error_expression_not_valid_regular, expression, problem)
-    }
-}
-
 /// A pattern that must match the entire input.
 #[derive(Clone, Debug)]
 pub struct Pattern {
@@ -76,7 +63,7 @@ impl Affixes {
 
 impl Pattern {
     /// Compiles a pattern. With `ignore_case`, callers must lowercase the text that they match.
-    pub fn parse(text: &str, ignore_case: bool) -> Result<Self, InvalidPattern> {
+    pub fn parse(text: &str, ignore_case: bool) -> Result<Self, Text> {
         let literal: Box<str> = if ignore_case { text.to_lowercase().into() } else { text.into() };
         let matcher = if text.contains(['.', '+', '?', '(', ')', '[', ']', '{', '}', '|', '^', '$', '\\']) {
             let inner = expand_wildcards(text);
@@ -133,12 +120,12 @@ pub struct UnanchoredRegex(Regex);
 
 impl UnanchoredRegex {
     /// Compiles the regex. Here, `*` has its usual regex meaning.
-    pub fn parse(text: &str) -> Result<Self, InvalidPattern> {
+    pub fn parse(text: &str) -> Result<Self, Text> {
         compile(text, false, text).map(Self)
     }
 
     /// Like [`Self::parse`], but case-insensitive.
-    pub fn parse_ignore_case(text: &str) -> Result<Self, InvalidPattern> {
+    pub fn parse_ignore_case(text: &str) -> Result<Self, Text> {
         compile(text, true, text).map(Self)
     }
 
@@ -148,7 +135,7 @@ impl UnanchoredRegex {
     }
 }
 
-fn compile(expression: &str, ignore_case: bool, source: &str) -> Result<Regex, InvalidPattern> {
+fn compile(expression: &str, ignore_case: bool, source: &str) -> Result<Regex, Text> {
     RegexBuilder::new(expression)
         .case_insensitive(ignore_case)
         .size_limit(EXPRESSION_BYTES_MAX)
@@ -157,14 +144,11 @@ fn compile(expression: &str, ignore_case: bool, source: &str) -> Result<Regex, I
         .map_err(|error| invalid_pattern_error(source, &error))
 }
 
-fn invalid_pattern_error(expression: &str, error: &impl std::fmt::Display) -> InvalidPattern {
-    InvalidPattern { expression: expression.into(), problem: last_line(&error.to_string()) }
-}
-
-/// Extracts the cause from a multi-line regex error.
-fn last_line(message: &str) -> Box<str> {
+fn invalid_pattern_error(expression: &str, error: &impl std::fmt::Display) -> Text {
+    // The last line of the library's message has the cause.
+    let message = error.to_string();
     let line = message.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("compilation failed");
-    line.trim().trim_start_matches("error: ").into()
+    text!(error_expression_not_valid_regular, expression, problem = line.trim().trim_start_matches("error: "))
 }
 
 /// Replaces `*` with `.*`, leaving any existing `.*` unchanged.

@@ -16,38 +16,6 @@ pub use normalize::{never_matches_warning, normalize};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimeCondition(Vec<Entry>);
 
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
-pub enum InvalidTime {
-    WrongFieldCount(Box<str>),
-    Field(Box<str>),
-    /// A value is out of range.
-    Value {
-        unit: &'static str,
-        value: Box<str>,
-        /// Describes the valid range.
-        rule: &'static str,
-    },
-    /// A range of years that ends before it begins.
-    ReversedYearRange(Box<str>),
-    /// Each field is valid, but no date satisfies all of them.
-    NeverMatches(Box<str>),
-}
-
-impl From<&InvalidTime> for Text {
-    fn from(error: &InvalidTime) -> Self {
-        match error {
-            InvalidTime::WrongFieldCount(text) => text!(error_text_must_six_fields, text),
-            InvalidTime::Field(text) => text!(error_text_must_comma_separated, text),
-            InvalidTime::Value { unit, value, rule } => {
-                text!(error_invalid_unit_value_rule, unit, value, rule)
-            }
-            InvalidTime::ReversedYearRange(text) => text!(error_year_range_text_ends, text),
-            InvalidTime::NeverMatches(text) => text!(error_text_never_matches_no, text),
-        }
-    }
-}
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Entry {
     Always,
@@ -95,13 +63,17 @@ impl Field {
     }
 }
 
+fn invalid_field(text: &str) -> Text {
+    text!(error_text_must_comma_separated, text)
+}
+
 fn number(text: &str) -> Option<u64> {
     let plain = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     plain.then(|| text.parse().ok()).flatten()
 }
 
 impl Entry {
-    fn parse(text: &str) -> Result<Self, InvalidTime> {
+    fn parse(text: &str) -> Result<Self, Text> {
         if text == "*" {
             return Ok(Self::Always);
         }
@@ -112,17 +84,16 @@ impl Entry {
         };
         let fields: Vec<Field> = window
             .split_whitespace()
-            .map(|field| Field::parse(field).ok_or_else(|| InvalidTime::Field(field.into())))
+            .map(|field| Field::parse(field).ok_or_else(|| invalid_field(field)))
             .collect::<Result<_, _>>()?;
-        let fields = <[Field; 6]>::try_from(fields).map_err(|_| InvalidTime::WrongFieldCount(text.into()))?;
+        let fields = <[Field; 6]>::try_from(fields).map_err(|_| text!(error_text_must_six_fields, text))?;
         Ok(Self::Window { negated, fields })
     }
 }
 
 impl TimeCondition {
-    pub fn parse(text: &str) -> Result<Self, InvalidTime> {
-        let mut windows: Vec<Entry> =
-            entries(text, ';').map(Entry::parse).collect::<Result<_, InvalidTime>>()?;
+    pub fn parse(text: &str) -> Result<Self, Text> {
+        let mut windows: Vec<Entry> = entries(text, ';').map(Entry::parse).collect::<Result<_, Text>>()?;
         // Fast path: most policies apply at all times.
         if let [Entry::Window { negated: false, fields }] = windows.as_slice()
             && fields.iter().all(|field| *field == Field::Any)

@@ -8,7 +8,7 @@ mod references;
 
 use tessera_texts::{Text, text};
 
-use super::pattern::{InvalidPattern, Pattern, UnanchoredRegex};
+use super::pattern::{Pattern, UnanchoredRegex};
 use super::user_list::{parse_group, split_conditions};
 use super::{Specificity, split_negation};
 use crate::decision::{Refusal, Stop};
@@ -21,27 +21,6 @@ use crate::user::user_input::to_nfc;
 #[derive(Clone, Debug)]
 pub struct UserCondition {
     entries: Vec<Entry>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Text::from(self))]
-pub enum InvalidUser {
-    Pattern(#[from] InvalidPattern),
-    /// A resolver condition does not end with a colon.
-    Resolver(Box<str>),
-    NoAttribute(Box<str>),
-    Operators(Box<str>),
-}
-
-impl From<&InvalidUser> for Text {
-    fn from(error: &InvalidUser) -> Self {
-        match error {
-            InvalidUser::Pattern(pattern) => pattern.into(),
-            InvalidUser::Resolver(text) => text!(error_text_not_resolver_condition, text),
-            InvalidUser::NoAttribute(text) => text!(error_text_no_attribute_name, text),
-            InvalidUser::Operators(text) => text!(error_text_more_than_one, text),
-        }
-    }
 }
 
 /// The users that a condition can match, determined without querying a resolver.
@@ -161,7 +140,7 @@ fn fold_case(value: &str) -> String {
 }
 
 impl LoginPart {
-    fn parse(text: &str) -> Result<Self, InvalidPattern> {
+    fn parse(text: &str) -> Result<Self, Text> {
         if text == "*" {
             return Ok(Self::Any);
         }
@@ -205,7 +184,7 @@ impl Selector {
         }
     }
 
-    fn parse(text: &str) -> Result<Self, InvalidUser> {
+    fn parse(text: &str) -> Result<Self, Text> {
         if let Some((login, realm)) = text.rsplit_once('@') {
             // The realm part is a pattern too, so `*` after the `@` matches any realm.
             let realm = Pattern::parse(realm, true)?;
@@ -216,11 +195,10 @@ impl Selector {
             });
         }
         if text.contains(':') {
-            let name = text.strip_suffix(':').filter(|name| !name.contains(':'));
-            let name = name.ok_or_else(|| InvalidUser::Resolver(text.into()))?;
+            let name = text.strip_suffix(':').filter(|name| !name.contains(':')).unwrap_or_default();
             let (login, resolver) = name.rsplit_once('.').unwrap_or(("", name));
             if resolver.is_empty() {
-                return Err(InvalidUser::Resolver(text.into()));
+                return Err(text!(error_text_not_resolver_condition, text));
             }
             let login = if login.is_empty() { LoginPart::Any } else { LoginPart::parse(login)? };
             return Ok(Self::Resolver { login, resolver: resolver.into() });
@@ -254,7 +232,7 @@ impl Selector {
 }
 
 impl Matcher {
-    fn parse(text: &str) -> Result<Self, InvalidUser> {
+    fn parse(text: &str) -> Result<Self, Text> {
         if let Some(group) = parse_group(text) {
             return Ok(Self::Group(group));
         }
@@ -310,7 +288,7 @@ impl Matcher {
     }
 }
 
-fn parse_attribute_test(rest: &str, condition: &str) -> Result<(Box<str>, AttributeTest), InvalidUser> {
+fn parse_attribute_test(rest: &str, condition: &str) -> Result<(Box<str>, AttributeTest), Text> {
     let operators: Vec<(usize, &str)> =
         ["==", "!=", "~="].into_iter().flat_map(|operator| rest.match_indices(operator)).collect();
     let (attribute, test) = match operators[..] {
@@ -328,10 +306,10 @@ fn parse_attribute_test(rest: &str, condition: &str) -> Result<(Box<str>, Attrib
             };
             (attribute.trim(), test)
         }
-        _ => return Err(InvalidUser::Operators(condition.into())),
+        _ => return Err(text!(error_text_more_than_one, text = condition)),
     };
     if attribute.is_empty() {
-        return Err(InvalidUser::NoAttribute(condition.into()));
+        return Err(text!(error_text_no_attribute_name, text = condition));
     }
     Ok((attribute.into(), test))
 }
@@ -355,15 +333,13 @@ impl AttributeTest {
 
 impl UserCondition {
     /// Parses a policy's user column. An empty column matches no user.
-    pub fn parse(text: &str) -> Result<Self, InvalidUser> {
+    pub fn parse(text: &str) -> Result<Self, Text> {
         let text = &*to_nfc(text);
-        let parse = |entry: &str| -> Result<Entry, InvalidUser> {
+        let parse = |entry: &str| -> Result<Entry, Text> {
             let (negated, text) = split_negation(entry);
             Ok(Entry { negated, name: LiteralName::new(text), form: Matcher::parse(text)? })
         };
-        Ok(Self {
-            entries: split_conditions(text).into_iter().map(parse).collect::<Result<_, InvalidUser>>()?,
-        })
+        Ok(Self { entries: split_conditions(text).into_iter().map(parse).collect::<Result<_, _>>()? })
     }
 
     pub(crate) fn resolvers(&self) -> impl Iterator<Item = &str> {

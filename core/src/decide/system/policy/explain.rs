@@ -48,7 +48,7 @@ pub struct PolicyExplanation {
 
 /// Parses draft policies into their stored form.
 fn parse_drafts(file: &str) -> Result<PolicyChanges, Refusal> {
-    let policies = import_export::import(file).map_err(|error| Refusal::Invalid((&error).into()))?;
+    let policies = import_export::import(file).map_err(Refusal::Invalid)?;
     let compile = |(name, record): (String, _)| {
         let record = normalize_policy(record)
             .map_err(|error| Refusal::Invalid(text!(error_policy_name_error, name, error)))?;

@@ -72,18 +72,18 @@ fn validate_policy(
     }
     match normalize_active(&record.active) {
         Ok(active) => record.active = active.into(),
-        Err(error) => report(PolicyField::Active, error.to_string().into()),
+        Err(error) => report(PolicyField::Active, error.into()),
     }
     match time::normalize(&record.time) {
         Ok(time) => record.time = time.into(),
-        Err(error) => report(PolicyField::Time, (&error).into()),
+        Err(error) => report(PolicyField::Time, error),
     }
     let policy = Policy::compile(name.clone(), record.clone().into());
     for cause in policy.errors() {
         match cause {
-            ColumnError::Action(error) => report(PolicyField::Actions, error.into()),
-            ColumnError::User(error) => report(PolicyField::User, error.into()),
-            ColumnError::Client(error) => report(PolicyField::Client, error.into()),
+            ColumnError::Action(error) => report(PolicyField::Actions, error.clone()),
+            ColumnError::User(error) => report(PolicyField::User, error.clone()),
+            ColumnError::Client(error) => report(PolicyField::Client, error.clone()),
             // The time field was validated above.
             ColumnError::Time(_) => {}
         }

@@ -35,7 +35,7 @@ impl Request for PreviewLostRights {
         let mut lost = LostRights::new();
         let Some(caller) = &cx.facts.caller.administrator else { return Ok(lost) };
         let imported = self.imported.as_deref().map(import_export::import).transpose();
-        let imported = imported.map_err(|error| Refusal::Invalid((&error).into()))?;
+        let imported = imported.map_err(Refusal::Invalid)?;
         let configuration = cx.view.configuration();
         let saved = self
             .saved

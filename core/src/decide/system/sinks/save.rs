@@ -55,7 +55,7 @@ fn save(change: &SetSink, cx: &mut Context<'_>) -> Result<(Destination, Option<S
     let is_rerouted = change_route(change, cx, &name, &mut sink)?;
     change_options(change, &mut sink, is_rerouted)?;
     change_filter(change, cx, &mut sink.filter)?;
-    let destination = Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", &error))?;
+    let destination = Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", error))?;
     // RFC 5425 prescribes octet counting for TLS.
     if sink.syslog.framing == SinkFraming::Auto && (destination.is_webhook || destination.uses_tls) {
         sink.syslog.framing = SinkFraming::OctetCounting;

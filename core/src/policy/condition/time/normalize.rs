@@ -6,9 +6,10 @@
 
 use jiff::ToSpan as _;
 use jiff::civil::Date;
+use tessera_texts::{Text, text};
 
 use super::super::entries;
-use super::{Entry, Field, InvalidTime, number};
+use super::{Entry, Field, invalid_field, number};
 
 /// A field's name and valid range.
 struct FieldSpec {
@@ -47,7 +48,7 @@ const FIELD_SPECS: [FieldSpec; 6] = [
 const YEARS_TO_CHECK: usize = 40;
 
 /// Validates a time column and converts it to the stored form. Input that needs no expansion is returned unchanged.
-pub fn normalize(text: &str) -> Result<String, InvalidTime> {
+pub fn normalize(text: &str) -> Result<String, Text> {
     let mut changed = false;
     let mut windows = Vec::new();
     for entry in entries(text, ';') {
@@ -71,7 +72,7 @@ pub fn never_matches_warning(stored: &str) -> Option<String> {
 }
 
 /// Returns `None` if the window needs no change.
-fn expand_window(entry: &str) -> Result<Option<String>, InvalidTime> {
+fn expand_window(entry: &str) -> Result<Option<String>, Text> {
     let Entry::Window { .. } = Entry::parse(entry)? else { return Ok(None) };
     let (sign, fields) = match entry.strip_prefix(['-', '!']) {
         Some(rest) => ("-", rest),
@@ -85,17 +86,17 @@ fn expand_window(entry: &str) -> Result<Option<String>, InvalidTime> {
     let is_changed = stored.iter().zip(&texts).any(|(stored, text)| stored != text);
     let stored = format!("{sign}{}", stored.join(" "));
     if !is_satisfiable(&stored)? {
-        return Err(InvalidTime::NeverMatches(entry.into()));
+        return Err(text!(error_text_never_matches_no, text = entry));
     }
     Ok(is_changed.then_some(stored))
 }
 
-fn expand_field(position: usize, unit: &FieldSpec, text: &str) -> Result<String, InvalidTime> {
+fn expand_field(position: usize, unit: &FieldSpec, text: &str) -> Result<String, Text> {
     if text == "*" {
         return Ok(text.to_owned());
     }
     if text.starts_with("*/") {
-        let step = Field::parse(text).ok_or_else(|| InvalidTime::Field(text.into()))?;
+        let step = Field::parse(text).ok_or_else(|| invalid_field(text))?;
         let some = (unit.min..=unit.max).any(|value| step.matches(value));
         return if some { Ok(text.to_owned()) } else { Err(unit.out_of_range(&text)) };
     }
@@ -109,17 +110,17 @@ fn expand_field(position: usize, unit: &FieldSpec, text: &str) -> Result<String,
     Ok(items.collect::<Result<Vec<_>, _>>()?.join(","))
 }
 
-fn value(text: &str) -> Result<u64, InvalidTime> {
-    number(text).ok_or_else(|| InvalidTime::Field(text.into()))
+fn value(text: &str) -> Result<u64, Text> {
+    number(text).ok_or_else(|| invalid_field(text))
 }
 
 impl FieldSpec {
-    fn out_of_range(&self, value: &impl ToString) -> InvalidTime {
-        InvalidTime::Value { unit: self.name, value: value.to_string().into(), rule: self.range_description }
+    fn out_of_range(&self, value: &impl std::fmt::Display) -> Text {
+        text!(error_invalid_unit_value_rule, unit = self.name, value, rule = self.range_description)
     }
 
     /// Checks a value's range and maps weekday 7 to 0.
-    fn validate(&self, position: usize, value: u64) -> Result<u64, InvalidTime> {
+    fn validate(&self, position: usize, value: u64) -> Result<u64, Text> {
         match value {
             SUNDAY if position == WEEKDAY_POSITION => Ok(0),
             _ if (self.min..=self.max).contains(&value) => Ok(value),
@@ -129,7 +130,7 @@ impl FieldSpec {
 }
 
 /// Expands a range. A reversed range wraps around the end of the day, week, month or year.
-fn range(position: usize, unit: &FieldSpec, text: &str, from: u64, to: u64) -> Result<String, InvalidTime> {
+fn range(position: usize, unit: &FieldSpec, text: &str, from: u64, to: u64) -> Result<String, Text> {
     let FieldSpec { min, max, .. } = *unit;
     if position == WEEKDAY_POSITION && (from, to) == (min, SUNDAY) {
         return Ok(format_range(min, max));
@@ -144,7 +145,7 @@ fn range(position: usize, unit: &FieldSpec, text: &str, from: u64, to: u64) -> R
         return Ok(if (first, last) == (from, to) { text.to_owned() } else { format_range(first, last) });
     }
     if position == YEAR_POSITION {
-        return Err(InvalidTime::ReversedYearRange(text.into()));
+        return Err(text!(error_year_range_text_ends, text));
     }
     Ok(format!("{},{}", format_range(first, max), format_range(min, last)))
 }
@@ -154,13 +155,8 @@ fn format_range(first: u64, last: u64) -> String {
 }
 
 /// Expands `a-b/n` to every n-th value from `a` to `b`.
-fn expand_stepped_range(
-    position: usize,
-    unit: &FieldSpec,
-    range: &str,
-    step: &str,
-) -> Result<String, InvalidTime> {
-    let wrong = || InvalidTime::Field(format!("{range}/{step}").into());
+fn expand_stepped_range(position: usize, unit: &FieldSpec, range: &str, step: &str) -> Result<String, Text> {
+    let wrong = || invalid_field(&format!("{range}/{step}"));
     let (from, to) = range.split_once('-').ok_or_else(wrong)?;
     let step = number(step).and_then(|step| usize::try_from(step).ok()).filter(|step| *step > 0);
     let (step, first, last) = (
@@ -181,7 +177,7 @@ fn expand_stepped_range(
 }
 
 /// Returns true if any date satisfies the window.
-fn is_satisfiable(window: &str) -> Result<bool, InvalidTime> {
+fn is_satisfiable(window: &str) -> Result<bool, Text> {
     let Entry::Window { fields: [_, _, day, month, weekday, year], .. } = Entry::parse(window)? else {
         return Ok(true);
     };
