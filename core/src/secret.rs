@@ -11,7 +11,6 @@ pub mod random;
 pub mod url_password;
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 pub use tessera_proto::Secret as SecretText;
 pub(crate) use tessera_proto::secret::plain;
@@ -104,7 +103,8 @@ impl Purpose {
 }
 
 /// The stored and replicated form of a secret: the AES-256-GCM ciphertext and tag, the nonce, and the key ID.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, derive_more::Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[debug("Sealed(key {})", key.0)]
 pub struct Sealed {
     pub key: KeyId,
     /// The GCM nonce, which is never reused with the same key.
@@ -133,17 +133,12 @@ impl Sealed {
     }
 }
 
-impl fmt::Debug for Sealed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Sealed(key {})", self.key.0)
-    }
-}
-
 /// A PIN as it is stored: salted HMAC-SHA-256 under a key derived from the cluster key.
 ///
 /// A hash cannot be recomputed without the PIN, so key rotation retains the old PIN key as a cluster secret, encrypted
 /// with the new cluster key (see [`crate::decide::cluster::key_rotation`]).
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, derive_more::Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[debug("PinHash(key {})", key.0)]
 pub struct PinHash {
     /// The cluster key from which the MAC key was derived.
     pub key: KeyId,
@@ -152,12 +147,6 @@ pub struct PinHash {
     /// `HMAC-SHA-256(pin key, salt || PIN as UTF-8)`.
     #[serde(deserialize_with = "deserializers::octets")]
     pub mac: [u8; 32],
-}
-
-impl fmt::Debug for PinHash {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "PinHash(key {})", self.key.0)
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -194,17 +183,13 @@ struct PinKey {
 }
 
 /// A node's cluster keys. New secrets are encrypted with the active key.
+#[derive(derive_more::Debug)]
+#[debug("Keyring({} keys, active {})", keys.len(), active.0)]
 pub struct Keyring {
     keys: BTreeMap<KeyId, ClusterKey>,
     /// PIN keys derived from `keys`, plus those retained for retired cluster keys.
     pin_keys: BTreeMap<KeyId, PinKey>,
     active: KeyId,
-}
-
-impl fmt::Debug for Keyring {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Keyring({} keys, active {})", self.keys.len(), self.active.0)
-    }
 }
 
 #[expect(

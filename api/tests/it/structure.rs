@@ -22,6 +22,7 @@ const CORE_ALLOWED_DEPENDENCIES: &str = "\
     tessera-texts displaydoc fluent-bundle fluent-langneg fluent-syntax intl-memoizer intl_pluralrules rustc-hash self_cell
     smallvec tinystr type-map unic-langid unic-langid-impl
     ciborium ciborium-io ciborium-ll half zerocopy zerocopy-derive
+    derive_more derive_more-impl convert_case unicode-segmentation unicode-xid
     tessera-proto dyn-clone ref-cast ref-cast-impl schemars schemars_derive serde_derive_internals";
 
 fn cargo(arguments: &[&str]) -> String {

@@ -123,17 +123,13 @@ impl CryptScheme {
 type DeriveKey = fn(&[u8], &[u8], u32, usize) -> Zeroizing<Vec<u8>>;
 
 /// A PBKDF2 hash in passlib's format.
+#[derive(derive_more::Debug)]
+#[debug("Pbkdf2Hash")]
 pub struct Pbkdf2Hash {
     derive: DeriveKey,
     iterations: u32,
     salt: Vec<u8>,
     digest: Zeroizing<Vec<u8>>,
-}
-
-impl std::fmt::Debug for Pbkdf2Hash {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Pbkdf2Hash")
-    }
 }
 
 impl Pbkdf2Hash {

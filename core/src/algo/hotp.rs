@@ -16,7 +16,8 @@ pub const DIGITS: std::ops::RangeInclusive<u32> = 4..=10;
 pub const WINDOW_MAX: u64 = 100_000;
 
 /// An OTP as zero-padded decimal digits.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, derive_more::Debug, PartialEq, Eq)]
+#[debug("Code")]
 pub struct Code {
     digits: [u8; 10],
     len: usize,
@@ -54,12 +55,6 @@ impl Code {
     }
 }
 
-impl std::fmt::Debug for Code {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Code")
-    }
-}
-
 /// The OTP length is outside [`DIGITS`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("OTP length must be between 4 and 10, got {0}")]
@@ -73,18 +68,13 @@ enum KeyedMac {
     Sha512(CounterMac<Sha512, 128>),
 }
 
-#[derive(Clone)]
+#[derive(Clone, derive_more::Debug)]
+#[debug("Hotp({len} digits)")]
 pub struct Hotp {
     mac: KeyedMac,
     len: usize,
     /// `10^digits`. For ten digits it saturates at `u32::MAX`, which is still larger than any truncated HMAC.
     modulus: u32,
-}
-
-impl std::fmt::Debug for Hotp {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Hotp({} digits)", self.len)
-    }
 }
 
 impl Hotp {

@@ -19,17 +19,12 @@ pub const LENGTH_MAX: u32 = 32;
 pub struct UnsupportedLength(pub u32);
 
 /// An mOTP generator for one device.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, derive_more::Debug)]
+#[debug("Motp({len} characters)")]
 pub struct Motp<'a> {
     seed: &'a [u8],
     pin: &'a [u8],
     len: usize,
-}
-
-impl std::fmt::Debug for Motp<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Motp({} characters)", self.len)
-    }
 }
 
 impl<'a> Motp<'a> {

@@ -9,8 +9,6 @@ pub mod reply_attribute;
 pub(crate) mod user_address;
 mod value_names;
 
-use std::fmt;
-
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use md5::{Digest as _, Md5};
 use zeroize::Zeroizing;
@@ -43,7 +41,8 @@ pub const COA_NAK: u8 = 45;
 pub type Authenticator = [u8; 16];
 
 /// A well-formed packet whose sender has not been authenticated yet.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, derive_more::Debug)]
+#[debug("Packet(code {code})")]
 pub struct Packet<'a> {
     pub code: u8,
     /// Matches a reply to its request.
@@ -174,6 +173,8 @@ pub struct TooLong;
 
 /// Builds a packet. The first attribute is a Message-Authenticator, which prevents forged replies even for
 /// clients that do not check it.
+#[derive(derive_more::Debug)]
+#[debug("PacketBuilder(code {code})")]
 pub struct PacketBuilder<'a> {
     code: u8,
     identifier: u8,
@@ -237,18 +238,6 @@ impl<'a> PacketBuilder<'a> {
             _ => md5(&[&head, &request, &MAC_HEADER, &mac, &attributes, secret]),
         };
         [&head[..], &authenticator, &MAC_HEADER, &mac, &attributes].concat()
-    }
-}
-
-impl fmt::Debug for Packet<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Packet(code {})", self.code)
-    }
-}
-
-impl fmt::Debug for PacketBuilder<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "PacketBuilder(code {})", self.code)
     }
 }
 

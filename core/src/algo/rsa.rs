@@ -13,13 +13,9 @@ const RSA_OID: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01];
 const KEY_LEN_MAX: usize = 1200;
 
 /// The cluster's own key pair.
+#[derive(derive_more::Debug)]
+#[debug("SigningKey")]
 pub struct SigningKey(KeyPair);
-
-impl std::fmt::Debug for SigningKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("SigningKey")
-    }
-}
 
 impl SigningKey {
     /// Parses a PKCS#8 key, or a PKCS#1 key as privacyIDEA stores it.

@@ -23,17 +23,12 @@ pub enum InvalidOtp {
     Checksum,
 }
 
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, derive_more::Debug, PartialEq, Eq)]
+#[debug("OtpPayload(counter {counter})")]
 pub struct OtpPayload {
     pub private_id: [u8; 6],
     /// The combined counter: 256 times the power-up count, plus the number of OTPs since the last power-up.
     pub counter: u64,
-}
-
-impl std::fmt::Debug for OtpPayload {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "OtpPayload(counter {})", self.counter)
-    }
 }
 
 /// Returns the modhex encoding. Never fails, because the alphabet has sixteen distinct ASCII characters.

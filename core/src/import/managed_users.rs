@@ -57,7 +57,8 @@ pub fn serialize_users(users: &[ManagedUser]) -> Result<Vec<u8>, TooManyUsers> {
 }
 
 /// An imported user. `Debug` output omits the password.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, derive_more::Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[debug("ManagedUser {{ userid: {userid:?}, username: {username:?}, .. }}")]
 pub struct ManagedUser {
     pub userid: String,
     pub username: String,
@@ -68,15 +69,6 @@ pub struct ManagedUser {
     pub mobile: String,
     /// The hash of the password; empty if there is none.
     pub password: String,
-}
-
-impl std::fmt::Debug for ManagedUser {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ManagedUser")
-            .field("userid", &self.userid)
-            .field("username", &self.username)
-            .finish_non_exhaustive()
-    }
 }
 
 impl ManagedUser {

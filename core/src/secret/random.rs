@@ -14,6 +14,8 @@ const SPECIAL_CHARACTERS: &str = "!#$%&()*+,-./:;<=>?@[]^_";
 pub const LENGTH_MAX: u32 = 255;
 
 /// A deterministic stream of random bytes, expanded from the entropy of an attempt with HMAC-SHA-256 in counter mode.
+#[derive(derive_more::Debug)]
+#[debug("Random")]
 pub struct Random {
     entropy: Zeroizing<[u8; 32]>,
     /// Initialized lazily, because most decisions need no random bytes.
@@ -21,12 +23,6 @@ pub struct Random {
     block: [u8; 32],
     used: usize,
     counter: u64,
-}
-
-impl std::fmt::Debug for Random {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Random")
-    }
 }
 
 impl Random {

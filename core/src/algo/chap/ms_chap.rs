@@ -1,7 +1,5 @@
 //! The computations of MS-CHAPv2 (RFC 2759 section 8) and its MPPE keys (RFC 3079 section 3).
 
-use std::fmt;
-
 use des::Des;
 use des::cipher::{Block, BlockCipherEncrypt as _, KeyInit as _};
 use md4::Md4;
@@ -18,7 +16,8 @@ const RECEIVE_KEY_MAGIC: &[u8] =
 const SEND_KEY_MAGIC: &[u8] =
     b"On the client side, this is the receive key; on the server side, it is the send key.";
 
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, derive_more::Debug, PartialEq, Eq)]
+#[debug("MsChapResponse")]
 pub struct MsChapResponse {
     pub(super) identifier: u8,
     pub(super) challenge: [u8; 16],
@@ -30,7 +29,8 @@ pub struct MsChapResponse {
 
 /// The server's proof that it knows the credential, and the session keys that the RADIUS client uses for the
 /// connection.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, derive_more::Debug, PartialEq, Eq)]
+#[debug("MsChapSession")]
 pub struct MsChapSession {
     pub(super) identifier: u8,
     pub(super) authenticator_response: [u8; 20],
@@ -63,18 +63,6 @@ impl MsChapResponse {
     fn challenge_hash(&self) -> [u8; 8] {
         let without_domain = self.user.rsplit(|byte| *byte == b'\\').next().unwrap_or_default();
         sha1(&[&self.peer_challenge, &self.challenge, without_domain])
-    }
-}
-
-impl fmt::Debug for MsChapResponse {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("MsChapResponse")
-    }
-}
-
-impl fmt::Debug for MsChapSession {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("MsChapSession")
     }
 }
 

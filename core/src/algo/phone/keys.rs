@@ -9,17 +9,13 @@ use zeroize::Zeroizing;
 use super::PhoneError;
 
 /// One of the server's key pairs, identified by a partition number. Phones store the public key, so it must not change.
+#[derive(derive_more::Debug)]
+#[debug("ServerKey")]
 pub struct ServerKey {
     pair: Ed25519KeyPair,
     public: [u8; 32],
     /// The X25519 private key: the first half of the seed's hash, clamped on use (RFC 8032 section 5.1.5).
     x25519_secret: Zeroizing<[u8; 32]>,
-}
-
-impl std::fmt::Debug for ServerKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("ServerKey")
-    }
 }
 
 impl ServerKey {

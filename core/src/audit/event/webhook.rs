@@ -10,17 +10,12 @@ use crate::secret::{SecretText, hmac_sha256};
 
 const SECRET_PREFIX: &str = "whsec_";
 
-/// A request's `webhook-id` and body.
+/// A request's `webhook-id` and body. `Debug` omits the body, to keep audit data out of the application log.
+#[derive(derive_more::Debug)]
+#[debug("Payload({id})")]
 pub struct Payload {
     pub id: String,
     pub body: Vec<u8>,
-}
-
-impl std::fmt::Debug for Payload {
-    /// Omits the body, to keep audit data out of the application log.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Payload({})", self.id)
-    }
 }
 
 impl Payload {
