@@ -5,7 +5,6 @@
 
 pub(super) mod credential;
 mod login;
-mod options;
 mod origins;
 mod registration;
 mod response;

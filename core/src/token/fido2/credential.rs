@@ -1,6 +1,7 @@
 //! The stored form of a credential, using LinOTP's field names.
 
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use crate::record::{TokenV1, UsageV1, token_info};
 use crate::text::base64url;
@@ -61,6 +62,23 @@ impl StoredCredential {
     pub(super) fn key(&self) -> Result<Vec<u8>, TokenError> {
         base64url::decode(&self.public_key).ok_or(CORRUPT)
     }
+
+    /// Names the credential to a browser, to allow it at login or to exclude it at registration.
+    pub(super) fn descriptor(&self) -> Value {
+        let transports = (!self.transports.is_empty()).then_some(&self.transports);
+        without_nulls(json!({ "type": PUBLIC_KEY_TYPE, "id": self.credential_id, "transports": transports }))
+    }
+}
+
+/// The only credential type that the standard defines.
+pub(super) const PUBLIC_KEY_TYPE: &str = "public-key";
+
+/// Browsers tell an absent option from one that is `null`.
+pub(super) fn without_nulls(mut options: Value) -> Value {
+    if let Some(members) = options.as_object_mut() {
+        members.retain(|_, value| !value.is_null());
+    }
+    options
 }
 
 const CORRUPT: TokenError = TokenError::Unusable("the stored passkey is corrupt");

@@ -7,7 +7,6 @@ use tessera_texts::text;
 use super::credential::{
     COUNTER_KEY, LAST_AUTH_AT, LAST_USER_VERIFIED, StoredCredential, USER_HANDLE, counter, format_timestamp,
 };
-use super::options::RequestOptions;
 use super::origins::Origins;
 use super::response::Assertion;
 use crate::algo::webauthn::{AuthenticatorStatus, Requirements};
@@ -150,13 +149,12 @@ pub(super) fn issue_challenge(
     let verification = configured.map_or_else(|| "preferred".to_owned(), String::from);
     let question = Fido2Challenge::for_login(cx, (trigger.token, subject), challenge, verification)?;
     let seconds = validity_seconds(&cx.view.configuration().settings, trigger.token);
-    let rp_id = stored.rp_id.clone();
-    let request = json!(RequestOptions {
-        challenge: &question.challenge,
-        timeout: seconds.saturating_mul(1000),
-        rp_id: &rp_id,
-        allow_credentials: [stored.into()],
-        user_verification: &question.user_verification,
+    let request = json!({
+        "challenge": question.challenge,
+        "timeout": seconds.saturating_mul(1000),
+        "rpId": stored.rp_id,
+        "allowCredentials": [stored.descriptor()],
+        "userVerification": question.user_verification,
     });
     Ok(NewChallenge {
         message,

@@ -2,17 +2,14 @@
 
 use std::net::IpAddr;
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tessera_texts::text;
 
 use super::credential::{
-    COUNTER_KEY, CREDENTIAL_INFO_KEY, PHASE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE, format_timestamp,
+    COUNTER_KEY, CREDENTIAL_INFO_KEY, PHASE, PUBLIC_KEY_TYPE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE,
+    format_timestamp, without_nulls,
 };
 use super::login::{Fido2Challenge, is_allowed};
-use super::options::{
-    AuthenticatorSelection, CreationOptions, CredentialDescriptor, Extensions, RelyingParty, UserEntity,
-    parameters,
-};
 use super::origins::Origins;
 use super::response::Attestation;
 use crate::algo::webauthn::{Algorithm, Credential, Requirements, WebauthnError, origin};
@@ -114,6 +111,21 @@ impl RegistrationPolicy {
             origins: merged_list(cx, &FIDO2_ORIGINS, subject)?.into_iter().map(String::from).collect(),
         })
     }
+
+    fn authenticator_selection(&self) -> Value {
+        let attachment = match self.kinds.iter().filter(|kind| &***kind == "client-device").count() {
+            _ if self.kinds.is_empty() => None,
+            0 => Some("cross-platform"),
+            all if all == self.kinds.len() => Some("platform"),
+            _ => None,
+        };
+        without_nulls(json!({
+            "authenticatorAttachment": attachment,
+            "residentKey": self.resident_key,
+            "requireResidentKey": self.resident_key == "required",
+            "userVerification": self.user_verification,
+        }))
+    }
 }
 
 /// Starts registration. May be repeated until `finish` succeeds.
@@ -130,33 +142,27 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
         challenge: base64url::encode(&cx.random.bytes::<RANDOM_BYTES>()),
         user_verification: policy.user_verification.clone(),
         allowed_algorithms: Algorithm::ALL.map(Algorithm::number).into(),
-        origins: policy.origins,
+        origins: policy.origins.clone(),
         refuses_subdomains: false,
     };
     let seconds = validity_seconds(&cx.view.configuration().settings, &draft.token);
     let has_label = value(cx, &TOKENLABEL, PolicyTarget::user(&owner))?.is_some();
     let full_name = full_name(&owner).filter(|_| !has_label);
-    let options = CreationOptions {
-        rp: RelyingParty { name: &policy.rp_name, id: &policy.rp_id },
-        user: UserEntity {
-            name: &draft.account,
-            id: &handle,
-            display_name: full_name.as_deref().unwrap_or(&draft.account),
-        },
-        challenge: &question.challenge,
-        pub_key_cred_params: parameters(),
-        timeout: seconds.saturating_mul(1000),
-        exclude_credentials: existing,
-        authenticator_selection: AuthenticatorSelection::new(
-            &policy.kinds,
-            &policy.resident_key,
-            &policy.user_verification,
-        ),
-        attestation: &policy.attestation,
-        extensions: Extensions { cred_props: true },
-        hints: &policy.kinds,
-    };
-    draft.detail = vec![("registerrequest", EnrollmentDetail::Json(json!(options).to_string()))];
+    let display_name = full_name.as_deref().unwrap_or(&draft.account);
+    let algorithms = Algorithm::ALL.map(|alg| json!({ "type": PUBLIC_KEY_TYPE, "alg": alg.number() }));
+    let options = without_nulls(json!({
+        "rp": { "name": policy.rp_name, "id": policy.rp_id },
+        "user": { "name": draft.account, "id": handle, "displayName": display_name },
+        "challenge": question.challenge,
+        "pubKeyCredParams": algorithms,
+        "timeout": seconds.saturating_mul(1000),
+        "excludeCredentials": existing,
+        "authenticatorSelection": policy.authenticator_selection(),
+        "attestation": policy.attestation,
+        "extensions": { "credProps": true },
+        "hints": (!policy.kinds.is_empty()).then_some(&policy.kinds),
+    }));
+    draft.detail = vec![("registerrequest", EnrollmentDetail::Json(options.to_string()))];
     for (key, text) in [
         (PHASE, "registration"),
         (RP_ID, &policy.rp_id),
@@ -181,11 +187,7 @@ fn full_name(owner: &KnownUser) -> Option<String> {
 /// Returns the owner's user handle and existing credentials for the domain.
 ///
 /// The authenticator needs these to avoid overwriting a credential or mixing up same-named users in different realms.
-fn credentials_of(
-    cx: &mut Context<'_>,
-    owner: &KnownUser,
-    rp_id: &str,
-) -> (Option<String>, Vec<CredentialDescriptor>) {
+fn credentials_of(cx: &mut Context<'_>, owner: &KnownUser, rp_id: &str) -> (Option<String>, Vec<Value>) {
     let (mut handle, mut known) = (None, Vec::new());
     for key in cx.view.index(&IndexKey::TokensOfOwner(owner.owner.clone())) {
         let Key::Token(serial) = key else { continue };
@@ -195,7 +197,7 @@ fn credentials_of(
             continue;
         }
         handle = handle.or_else(|| token_info::text(&token.info, USER_HANDLE).map(str::to_owned));
-        known.push(stored.into());
+        known.push(stored.descriptor());
     }
     (handle, known)
 }
