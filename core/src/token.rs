@@ -66,7 +66,7 @@ use crate::decide::pin::PinOtpSplit;
 use crate::decision::facts::Question;
 use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
-use crate::record::{ChallengeV1, InfoValue, TokenInfo, TokenType, TokenV1, UsageV1};
+use crate::record::{ChallengeV1, TokenInfo, TokenType, TokenV1, UsageV1, token_info};
 use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::settings::Settings;
 use crate::user::Serial;
@@ -283,8 +283,7 @@ pub trait TokenRules: Sync {
         usage: &mut UsageV1,
         seconds: u64,
     ) -> Result<(), Refusal> {
-        let seconds = InfoValue::Integer(i64::try_from(seconds).unwrap_or(i64::MAX));
-        token.info.insert("timeStep".into(), seconds);
+        token_info::set_number(&mut token.info, "timeStep", seconds);
         Ok(())
     }
 
@@ -312,15 +311,10 @@ impl dyn TokenRules {
 /// A corrupt token results in a refusal. A missing cluster key is a node fault, so the node does not reply.
 impl From<TokenError> for Stop {
     fn from(cause: TokenError) -> Self {
-        match cause {
-            TokenError::Seal(error @ SealError::UnknownKey(_)) => error.into(),
-            TokenError::Seal(SealError::Corrupt(_))
-            | TokenError::NoSeed
-            | TokenError::Seed(_)
-            | TokenError::Digits(_)
-            | TokenError::Length(_)
-            | TokenError::Info(_)
-            | TokenError::Unusable(_) => Refusal::Conflict(cause.to_string().into()).into(),
+        if let TokenError::Seal(error @ SealError::UnknownKey(_)) = cause {
+            error.into()
+        } else {
+            Refusal::Conflict(cause.to_string().into()).into()
         }
     }
 }

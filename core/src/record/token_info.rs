@@ -25,6 +25,11 @@ pub(crate) fn set_text(info: &mut TokenInfo, key: &str, value: &str) {
     info.insert(key.into(), InfoValue::Text(value.into()));
 }
 
+/// A number beyond the range of `i64` is stored as its maximum.
+pub(crate) fn set_number(info: &mut TokenInfo, key: &str, value: u64) {
+    info.insert(key.into(), InfoValue::Integer(i64::try_from(value).unwrap_or(i64::MAX)));
+}
+
 /// Returns an integer value, or `None` if it is missing or empty. Also accepts fractional numbers and numeric strings.
 pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, InvalidTokenInfo> {
     let number = match info.get(key) {

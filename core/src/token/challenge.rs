@@ -1,10 +1,16 @@
 //! Challenge storage and lifetimes.
 
+use serde::de::DeserializeOwned;
+
 use crate::context::Context;
+use crate::decide::directory::user::KnownUser;
+use crate::decide::messages::outbox::Trigger;
+use crate::decide::policy_lookup::resolve_owner;
+use crate::decision::Stop;
 use crate::record::{ChallengeV1, TokenV1, key, token_info};
 use crate::settings::Settings;
 use crate::time::UnixMillis;
-use crate::token::NewChallenge;
+use crate::token::{NewChallenge, TokenError};
 use crate::user::{Serial, TransactionId};
 
 /// The challenge lifetime, in seconds, to use if the configured value is invalid.
@@ -50,4 +56,20 @@ pub(crate) fn store(
         valid: false,
     };
     cx.view.put(key::Challenge(id.clone()), record);
+}
+
+/// Returns the user who is logging in, or else the token's owner.
+pub(super) fn challenged_user(
+    cx: &mut Context<'_>,
+    trigger: &Trigger<'_>,
+) -> Result<Option<KnownUser>, Stop> {
+    match trigger.auth.user {
+        Some(user) => Ok(Some(user.clone())),
+        None => resolve_owner(cx, trigger.token),
+    }
+}
+
+/// Parses the JSON that a token type has stored with a challenge.
+pub(super) fn read_data<T: DeserializeOwned>(data: &str) -> Result<T, TokenError> {
+    serde_json::from_str(data).map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))
 }

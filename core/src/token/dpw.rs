@@ -3,8 +3,7 @@
 use tessera_texts::text;
 
 use super::{
-    Attempt, LoginModes, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
-    seed_text,
+    Attempt, LoginModes, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification, seed_text,
 };
 use crate::algo::dpw::{DIGITS, code};
 use crate::context::Context;
@@ -48,7 +47,7 @@ impl TokenRules for Dpw {
         Ok(if constant_time_eq(today.as_bytes(), attempt.otp.as_bytes()) {
             Verification::Accepted(Proof::with_counter(1))
         } else {
-            Verification::Refused(ResyncUpdate::Keep)
+            Verification::WRONG
         })
     }
 

@@ -8,8 +8,8 @@ use tessera_texts::text;
 use super::hmac::{hotp_for_token, is_last_used_otp};
 use super::sms::{HASH, code, non_blank, sent_challenge, set_seed};
 use super::{
-    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
-    TokenError, TokenRules, Verification,
+    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, TokenDraft, TokenError,
+    TokenRules, Verification,
 };
 use crate::context::Context;
 use crate::decide::messages::compose::mail_text;
@@ -56,7 +56,7 @@ impl TokenRules for Email {
             Some(counter) if hotp.verify(attempt.otp, counter) => {
                 Verification::Accepted(Proof::with_counter(counter))
             }
-            Some(_) | None => Verification::Refused(ResyncUpdate::Keep),
+            Some(_) | None => Verification::WRONG,
         })
     }
 

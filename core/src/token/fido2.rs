@@ -18,8 +18,8 @@ pub(crate) use self::registration::{domain_of, passkey_domain, public_domain};
 pub(crate) use self::response::Assertion;
 
 use super::{
-    Attempt, LoginModes, NewChallenge, Profile, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft,
-    TokenError, TokenRules, Verification,
+    Attempt, LoginModes, NewChallenge, Profile, ResponseMode, RestoreWindow, TokenDraft, TokenError,
+    TokenRules, Verification,
 };
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
@@ -66,7 +66,7 @@ impl TokenRules for Fido2 {
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         match attempt.challenge {
             Some(answered) => login::verify(attempt, answered),
-            None => Ok(Verification::Refused(ResyncUpdate::Keep)),
+            None => Ok(Verification::WRONG),
         }
     }
 

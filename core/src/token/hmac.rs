@@ -37,17 +37,9 @@ impl TokenRules for Hmac {
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        if request.seed.provided.is_some() && request.seed.generate {
-            return Err(Refusal::SeedAndGenkey.into());
-        }
         let hash_name = request.hashlib.as_deref().unwrap_or("sha1");
-        let seed = match &request.seed.provided {
-            Some(input) => parse_seed(input)?,
-            None if request.seed.generate => {
-                seed::generate(&mut cx.random, seed_len(parse_hash(hash_name).unwrap_or_default()))
-            }
-            None => return Err(Refusal::MissingParameter("otpkey").into()),
-        };
+        let length = seed_len(parse_hash(hash_name).unwrap_or_default());
+        let seed = requested_seed(cx, request, length)?.ok_or(Refusal::MissingParameter("otpkey"))?;
         set_oath_params(request, draft, &cx.view.configuration().settings, hash_name);
         draft.set_and_reveal_seed(seed);
         if !request.card_pins.is_empty() {
@@ -64,13 +56,13 @@ impl TokenRules for Hmac {
             return Ok(Verification::Accepted(Proof::with_counter(counter)));
         }
         if !attempt.settings.auto_resync_enabled() {
-            return Ok(Verification::Refused(ResyncUpdate::Keep));
+            return Ok(Verification::WRONG);
         }
         // The normal window had no match, so continue searching from its end.
         let sync_end = end.saturating_add(attempt.token.sync_window.into());
         Ok(match hotp.find(attempt.otp, end..sync_end) {
             Some(counter) => auto_resync(attempt, counter),
-            None => Verification::Refused(ResyncUpdate::Keep),
+            None => Verification::WRONG,
         })
     }
 
@@ -164,6 +156,19 @@ pub(super) const fn seed_len(hash: HashAlgorithm) -> usize {
         HashAlgorithm::Sha1 => 20,
         HashAlgorithm::Sha256 => 32,
         HashAlgorithm::Sha512 => 64,
+    }
+}
+
+/// Returns the request's seed, or a new one of `length` bytes if it asks for that. Fails if it does both.
+pub(super) fn requested_seed(
+    cx: &mut Context<'_>,
+    request: &Init,
+    length: usize,
+) -> Result<Option<SecretText>, Refusal> {
+    match &request.seed.provided {
+        Some(_) if request.seed.generate => Err(Refusal::SeedAndGenkey),
+        Some(input) => parse_seed(input).map(Some),
+        None => Ok(request.seed.generate.then(|| seed::generate(&mut cx.random, length))),
     }
 }
 

@@ -8,8 +8,8 @@ use zeroize::Zeroizing;
 
 use super::hmac::{parse_seed, set_oath_params};
 use super::{
-    Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
-    TokenError, TokenRules, UriNames, Verification, device_pin, seed_text,
+    Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, TokenDraft, TokenError,
+    TokenRules, UriNames, Verification, device_pin, seed_text,
 };
 use crate::algo::HashAlgorithm;
 use crate::algo::motp::{Motp as Device, SLOT_SECONDS};
@@ -68,7 +68,7 @@ impl TokenRules for Motp {
         let window = u64::from(attempt.token.count_window).saturating_mul(2);
         let found = find_time_slot(attempt, now, window)?;
         let Some((slot, encoding)) = found.filter(|(slot, _)| *slot > attempt.usage.next_counter) else {
-            return Ok(Verification::Refused(ResyncUpdate::Keep));
+            return Ok(Verification::WRONG);
         };
         let mut proof = Proof::with_counter(slot.saturating_sub(1));
         if token_info::text(&attempt.usage.info, SEED_ENCODING) == Some(ENCODING_UNDECIDED) {

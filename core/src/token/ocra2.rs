@@ -13,7 +13,8 @@ use data_encoding::HEXLOWER;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
-use super::hmac::parse_seed;
+use super::challenge::read_data;
+use super::hmac::requested_seed;
 use super::{
     AnsweredChallenge, Attempt, LoginModes, NewChallenge, OtpPair, Profile, Proof, ResponseMode,
     RestoreWindow, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification, device_pin, seed_text,
@@ -86,14 +87,7 @@ impl TokenRules for Ocra2 {
         if request.ocra.shared_secret {
             return rollout::begin(cx, request, draft, &suite);
         }
-        if request.seed.provided.is_some() && request.seed.generate {
-            return Err(Refusal::SeedAndGenkey.into());
-        }
-        let seed = match &request.seed.provided {
-            Some(input) => parse_seed(input)?,
-            None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),
-            None => return Err(Refusal::MissingParameter("otpkey").into()),
-        };
+        let seed = requested_seed(cx, request, SEED_BYTES)?.ok_or(Refusal::MissingParameter("otpkey"))?;
         // An odd number of hex digits would make the token unusable.
         seed::key_bytes(seed.expose().as_bytes()).map_err(Refusal::InvalidSeed)?;
         rollout::clear(&mut draft.token.info);
@@ -159,11 +153,11 @@ impl TokenRules for Ocra2 {
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         if rollout::awaits_activation(&attempt.token.info) {
-            return Ok(Verification::Refused(ResyncUpdate::Keep));
+            return Ok(Verification::WRONG);
         }
-        let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
+        let Some(answered) = attempt.challenge else { return Ok(Verification::WRONG) };
         let device = Device::from_attempt(attempt)?;
-        let question = parse_challenge_data(answered.data)?;
+        let question: ChallengeData = read_data(answered.data)?;
         let is_unpredictable = question.input.as_deref().is_some_and(|input| {
             challenge_builder::is_unpredictable(&device.suite, input, &question.challenge)
         });
@@ -173,11 +167,11 @@ impl TokenRules for Ocra2 {
                 if device.suite.counter
                     && position.saturating_add(device.counter_lookback) < attempt.usage.next_counter =>
             {
-                Verification::Refused(ResyncUpdate::Keep)
+                Verification::WRONG
             }
             Some(position) => device.accept(attempt, position),
             None if attempt.settings.auto_resync_enabled() => device.auto_resync(attempt, &question),
-            None => Verification::Refused(ResyncUpdate::Keep),
+            None => Verification::WRONG,
         };
         if let Verification::Accepted(proof) = &mut result
             && device.is_time_based()
@@ -209,7 +203,7 @@ impl TokenRules for Ocra2 {
     fn resync(&self, attempt: &Attempt<'_>, pair: OtpPair<'_>) -> Result<Option<Proof>, TokenError> {
         let Some((first, second)) = pair.challenges else { return Ok(None) };
         let device = Device::from_attempt(attempt)?;
-        let (first_question, second_question) = (parse_challenge_data(first)?, parse_challenge_data(second)?);
+        let (first_question, second_question) = (read_data(first)?, read_data(second)?);
         let distances = match device.suite.step_seconds {
             _ if device.suite.counter => 1..=1,
             // Both responses can be from one step, but a response that is sent twice is not a pair.
@@ -272,21 +266,11 @@ fn challenge_data(
     data.to_string()
 }
 
-fn parse_challenge_data(data: &str) -> Result<ChallengeData, TokenError> {
-    serde_json::from_str(data).map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))
-}
-
 /// Decrypts the token's key, refusing the request if the key is unusable.
 fn decrypt_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zeroizing<Vec<u8>>, Stop> {
     let refuse = |problem: String| Stop::from(Refusal::Conflict(problem.into()));
-    let text = seed_text(cx.facts.keyring, serial, token).map_err(|cause| match cause {
-        TokenError::Seal(error) => error.into(),
-        TokenError::NoSeed
-        | TokenError::Seed(_)
-        | TokenError::Digits(_)
-        | TokenError::Length(_)
-        | TokenError::Info(_)
-        | TokenError::Unusable(_) => refuse(cause.to_string()),
+    let text = seed_text(cx.facts.keyring, serial, token).map_err(|cause| {
+        if let TokenError::Seal(error) = cause { error.into() } else { refuse(cause.to_string()) }
     })?;
     seed::key_bytes(&text).map_err(|problem| refuse(problem.to_string()))
 }
@@ -446,10 +430,10 @@ impl Device {
     fn auto_resync(&self, attempt: &Attempt<'_>, question: &ChallengeData) -> Verification {
         let time_based = self.is_time_based();
         if !self.suite.counter && !time_based {
-            return Verification::Refused(ResyncUpdate::Keep);
+            return Verification::WRONG;
         }
         let Some(position) = self.matches(question, attempt.otp, &self.sync_window(attempt)).next() else {
-            return Verification::Refused(ResyncUpdate::Keep);
+            return Verification::WRONG;
         };
         let step = self.suite.step_seconds.filter(|_| time_based).unwrap_or(1);
         let is_consecutive =

@@ -3,10 +3,11 @@
 pub(super) mod endpoint;
 pub(crate) mod pairing;
 
+use super::challenge::challenged_user;
 use crate::algo::phone::{PhoneError, SMS_NUMBER_BYTES_MAX, URL_MAX};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policy_lookup::{resolve_owner, value_for_token};
+use crate::decide::policy_lookup::value_for_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::record::token_info::set_text;
@@ -25,6 +26,24 @@ pub(super) fn state(info: &TokenInfo) -> &str {
 
 pub(super) fn set_state(info: &mut TokenInfo, state: &str) {
     set_text(info, PAIRING_STATE_KEY, state);
+}
+
+/// Records that the phone, whose key has arrived, has been sent the challenge that completes its pairing.
+pub(super) fn note_challenge(cx: &mut Context<'_>, trigger: &Trigger<'_>) {
+    if state(&trigger.token.info) == KEY_RECEIVED {
+        let mut token = trigger.token.clone();
+        set_state(&mut token.info, CHALLENGE_SENT);
+        cx.view.put_token(trigger.serial, token);
+    }
+}
+
+/// The first correct response completes the pairing, and enables the token.
+pub(super) fn complete_pairing(token: &TokenV1, final_state: &str) -> Option<TokenV1> {
+    (state(&token.info) == CHALLENGE_SENT).then(|| {
+        let mut token = TokenV1 { active: true, ..token.clone() };
+        set_state(&mut token.info, final_state);
+        token
+    })
 }
 
 pub(super) fn phone_refusal(problem: PhoneError) -> Stop {
@@ -101,11 +120,6 @@ pub(super) fn display_text(cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Resul
     if let Some(text) = client_text(trigger) {
         return Ok(text.clone());
     }
-    let login = match trigger.auth.user {
-        Some(user) => user.login.clone(),
-        None => {
-            resolve_owner(cx, trigger.token)?.map_or_else(|| trigger.serial.to_string(), |owner| owner.login)
-        }
-    };
+    let login = challenged_user(cx, trigger)?.map_or_else(|| trigger.serial.to_string(), |user| user.login);
     Ok(format!("Login request\n{login}"))
 }

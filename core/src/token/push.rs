@@ -11,10 +11,11 @@ pub(crate) use self::privacyidea::{Phone, PhoneEnrollment, is_fresh_timestamp, p
 
 use serde::{Deserialize, Serialize};
 
-use super::phone::{CHALLENGE_SENT, KEY_RECEIVED, display_text, set_state, state, unpaired_copy};
+use super::challenge::read_data;
+use super::phone::{complete_pairing, display_text, note_challenge, set_state, state, unpaired_copy};
 use super::{
-    Attempt, DeclineReason, LoginModes, NewChallenge, PhoneStatus, Profile, Proof, ResponseMode,
-    ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
+    Attempt, DeclineReason, LoginModes, NewChallenge, PhoneStatus, Profile, Proof, ResponseMode, TokenDraft,
+    TokenError, TokenRules, Verification,
 };
 use crate::algo::phone::{MESSAGE_MAX, PairingResponse};
 use crate::context::Context;
@@ -66,7 +67,7 @@ pub(crate) struct PushChallengeData {
 
 impl PushChallengeData {
     pub(crate) fn read(data: &str) -> Result<Self, TokenError> {
-        serde_json::from_str(data).map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))
+        read_data(data)
     }
 
     fn to_text(&self) -> String {
@@ -173,19 +174,16 @@ impl TokenRules for Push {
             stored.sig_base = Some(linotp::issue_challenge(cx, trigger, &text)?);
             prompt
         };
-        if state(&trigger.token.info) == KEY_RECEIVED {
-            let mut token = trigger.token.clone();
-            set_state(&mut token.info, CHALLENGE_SENT);
-            cx.view.put_token(trigger.serial, token);
-        }
+        note_challenge(cx, trigger);
         Ok(NewChallenge { message, data: stored.to_text(), attributes: Vec::new() })
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let refused = Ok(Verification::Refused(ResyncUpdate::Keep));
-        let Some(answered) = attempt.challenge else { return refused };
+        let Some(answered) = attempt.challenge else { return Ok(Verification::WRONG) };
         let stored = PushChallengeData::read(answered.data)?;
-        let Ok(response) = serde_json::from_str::<PushResponse>(attempt.otp) else { return refused };
+        let Ok(response) = serde_json::from_str::<PushResponse>(attempt.otp) else {
+            return Ok(Verification::WRONG);
+        };
         let is_signed = match &stored.question {
             Some(question) => privacyidea::has_valid_signature(attempt, question, &response),
             None => linotp::has_valid_signature(attempt.token, &stored, &response),
@@ -193,7 +191,7 @@ impl TokenRules for Push {
         let is_wrong_button =
             stored.question.as_ref().is_some_and(|question| question.right != response.answer);
         Ok(match (is_signed, &response.accept) {
-            (false, _) => Verification::Refused(ResyncUpdate::Keep),
+            (false, _) => Verification::WRONG,
             (true, Some(_)) if is_wrong_button => {
                 Verification::Declined { reason: DeclineReason::WrongButton }
             }
@@ -225,13 +223,7 @@ impl TokenRules for Push {
         Ok(PhoneStatus::Accepted(stored.to_text()))
     }
 
-    /// The first approval completes the pairing.
     fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
-        (state(&token.info) == CHALLENGE_SENT).then(|| {
-            let mut token = token.clone();
-            set_state(&mut token.info, ACTIVE);
-            token.active = true;
-            token
-        })
+        complete_pairing(token, ACTIVE)
     }
 }

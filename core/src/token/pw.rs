@@ -7,8 +7,8 @@ use data_encoding::HEXLOWER;
 use tessera_texts::text;
 
 use super::{
-    Attempt, LoginModes, OTP_PROMPT, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
-    Verification, seed_text,
+    Attempt, LoginModes, OTP_PROMPT, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
+    seed_text,
 };
 use crate::algo::foreign_hash::ForeignHash;
 use crate::context::Context;
@@ -70,7 +70,7 @@ impl TokenRules for Pw {
         };
         Ok(match is_match {
             true => Verification::Accepted(Proof::NO_COUNTER),
-            false => Verification::Refused(ResyncUpdate::Keep),
+            false => Verification::WRONG,
         })
     }
 }

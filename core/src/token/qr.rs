@@ -4,15 +4,15 @@ use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::challenge::read_data;
 use super::phone::endpoint::{self, LINOTP_PAIRING_PATH, QR_RESPONSE_PATH};
 use super::phone::pairing::{self, partition_of, server_key};
 use super::phone::{
-    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, set_state, state,
-    unpaired_copy,
+    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, complete_pairing, display_text, note_challenge,
+    phone_refusal, set_state, state, unpaired_copy,
 };
 use super::{
-    Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
-    Verification,
+    Attempt, LoginModes, NewChallenge, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
 };
 use crate::algo::phone::{
     PairedPhone, Pairing, PairingResponse, PhoneTokenType, QrChallenge, QrContent, tan, transaction_number,
@@ -74,12 +74,7 @@ impl TokenRules for Qr {
         )?;
         endpoint::check(QRTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING_PATH)?;
         // Check the challenge callback now. Without one, the token could be paired but never used.
-        Callback::from_policies(
-            cx,
-            &draft.token,
-            (&QRTOKEN_CHALLENGE_URL, Some(QR_RESPONSE_PATH)),
-            Some(&QRTOKEN_CHALLENGE_SMS),
-        )?;
+        challenge_callback(cx, &draft.token)?;
         let settings = cx.view.configuration();
         let digits = request.otplen.unwrap_or_else(|| settings.settings.qr_digits());
         if !DIGITS.contains(&digits) {
@@ -140,12 +135,7 @@ impl TokenRules for Qr {
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let (token_id, public_key) = phone_id_and_key(trigger.token)?;
-        let callback = Callback::from_policies(
-            cx,
-            trigger.token,
-            (&QRTOKEN_CHALLENGE_URL, Some(QR_RESPONSE_PATH)),
-            Some(&QRTOKEN_CHALLENGE_SMS),
-        )?;
+        let callback = challenge_callback(cx, trigger.token)?;
         let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
         let message = display_text(cx, trigger)?;
         let content = match state(&trigger.token.info) {
@@ -169,11 +159,7 @@ impl TokenRules for Qr {
         let encrypted = question
             .encrypt(settings.settings.app_url_scheme(), &key, phone, cx.random.bytes())
             .map_err(phone_refusal)?;
-        if state(&trigger.token.info) == KEY_RECEIVED {
-            let mut token = trigger.token.clone();
-            set_state(&mut token.info, CHALLENGE_SENT);
-            cx.view.put_token(trigger.serial, token);
-        }
+        note_challenge(cx, trigger);
         let keyring = cx.facts.keyring;
         let expected = QrChallengeData {
             message: message.clone(),
@@ -184,24 +170,20 @@ impl TokenRules for Qr {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let refused = Ok(Verification::Refused(ResyncUpdate::Keep));
-        let Some(answered) = attempt.challenge else { return refused };
-        let expected: QrChallengeData = serde_json::from_str(answered.data)
-            .map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))?;
+        let Some(answered) = attempt.challenge else { return Ok(Verification::WRONG) };
+        let expected: QrChallengeData = read_data(answered.data)?;
         let sent = fingerprint(attempt.keyring, attempt.otp.trim_end_matches('='))?;
         let is_correct = [&expected.answer, &expected.tan]
             .map(|right| constant_time_eq(right.as_bytes(), sent.as_bytes()));
-        if is_correct.contains(&true) { Ok(Verification::Accepted(Proof::with_counter(1))) } else { refused }
+        if is_correct.contains(&true) {
+            Ok(Verification::Accepted(Proof::with_counter(1)))
+        } else {
+            Ok(Verification::WRONG)
+        }
     }
 
-    /// The first correct response completes the pairing.
     fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
-        (state(&token.info) == CHALLENGE_SENT).then(|| {
-            let mut token = token.clone();
-            set_state(&mut token.info, PAIRING_COMPLETE);
-            token.active = true;
-            token
-        })
+        complete_pairing(token, PAIRING_COMPLETE)
     }
 
     fn pending_state<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
@@ -217,6 +199,11 @@ impl TokenRules for Qr {
         let number = token_info::integer(&token.info, TOKEN_ID).ok().flatten()?;
         Some(json!({ "public_key": key, "user_token_id": number }))
     }
+}
+
+fn challenge_callback(cx: &mut Context<'_>, token: &TokenV1) -> Result<Callback, Stop> {
+    let url = (&QRTOKEN_CHALLENGE_URL, Some(QR_RESPONSE_PATH));
+    Callback::from_policies(cx, token, url, Some(&QRTOKEN_CHALLENGE_SMS))
 }
 
 fn fingerprint(keyring: &Keyring, answer: &str) -> Result<String, SealError> {

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use tessera_texts::text;
 
 use super::{
-    Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
-    Verification, seed_text,
+    Attempt, LoginModes, NewChallenge, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
+    seed_text,
 };
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
@@ -310,11 +310,11 @@ fn interpret_reply(attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         Some(Answer::Unavailable(_)) => {
             return Err(TokenError::Unusable("the remote OTP server did not respond"));
         }
-        _ => return Ok(Verification::Refused(ResyncUpdate::Keep)),
+        _ => return Ok(Verification::WRONG),
     };
     Ok(match reply {
         RemoteReply::Accepted => Verification::Accepted(Proof::NO_COUNTER),
-        RemoteReply::Rejected => Verification::Refused(ResyncUpdate::Keep),
+        RemoteReply::Rejected => Verification::WRONG,
         RemoteReply::Challenged { state, message } => relay_challenge(attempt, state, message),
         RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
             Ok(reply) => {
@@ -328,7 +328,7 @@ fn interpret_reply(attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
                         return Err(TokenError::Unusable("the remote OTP server failed to check the login"));
                     }
                     Some(id) => relay_challenge(attempt, id, text("/detail/message").unwrap_or_default()),
-                    None => Verification::Refused(ResyncUpdate::Keep),
+                    None => Verification::WRONG,
                 }
             }
             Err(_) => return Err(TokenError::Unusable("the remote OTP server's reply is not JSON")),

@@ -199,6 +199,11 @@ pub enum Verification {
     },
 }
 
+impl Verification {
+    /// A wrong OTP that changes nothing.
+    pub(super) const WRONG: Self = Self::Refused(ResyncUpdate::Keep);
+}
+
 /// An error that makes one token unusable. The login continues with the user's other tokens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {

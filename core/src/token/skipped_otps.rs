@@ -3,7 +3,7 @@
 //! A counter-based device still shows them, and its owner has to step through them. That must not lock the token.
 
 use super::{Attempt, RestoreWindow, TokenError, Verification};
-use crate::record::{InfoValue, TokenType, TokenV1, UsageV1, token_info};
+use crate::record::{TokenType, TokenV1, UsageV1, token_info};
 
 /// The usage info key for the first skipped counter. The next accepted OTP removes it.
 pub(crate) const INFO_KEY: &str = "skipped.from";
@@ -20,7 +20,7 @@ pub(crate) fn skip(
     if first < usage.next_counter
         && matches!(token.token_type, TokenType::Hmac | TokenType::Yubikey | TokenType::Ocra2)
     {
-        usage.info.insert(INFO_KEY.into(), InfoValue::Integer(i64::try_from(first).unwrap_or(i64::MAX)));
+        token_info::set_number(&mut usage.info, INFO_KEY, first);
     }
     Ok(())
 }

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use super::hmac::{hotp_for_token, is_last_used_otp, parse_seed};
+use super::hmac::{hotp_for_token, is_last_used_otp, requested_seed};
 use super::{
-    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
-    TokenError, TokenRules, Verification,
+    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, TokenDraft, TokenError,
+    TokenRules, Verification,
 };
 use crate::algo::seed;
 use crate::context::Context;
@@ -57,16 +57,14 @@ impl TokenRules for Sms {
         let until = token_info::integer(&attempt.usage.info, EXPIRY_KEY)?;
         let now = i64::try_from(attempt.now.seconds()).unwrap_or(i64::MAX);
         if until.is_some_and(|until| until < now) {
-            return Ok(Verification::Refused(ResyncUpdate::Keep));
+            return Ok(Verification::WRONG);
         }
         let hotp = hotp_for_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.count_window.into());
         // The OTP at counter 0 is never sent.
         let found = hotp.find(attempt.otp, next.max(1)..end);
-        Ok(found.map_or(Verification::Refused(ResyncUpdate::Keep), |counter| {
-            Verification::Accepted(Proof::with_counter(counter))
-        }))
+        Ok(found.map_or(Verification::WRONG, |counter| Verification::Accepted(Proof::with_counter(counter))))
     }
 
     fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
@@ -128,7 +126,7 @@ fn send_sms(
     let until = cx.facts.now.plus_seconds(valid.into()).seconds();
     let mut usage = (*cx.view.usage(trigger.serial)).clone();
     usage.next_counter = counter;
-    usage.info.insert(EXPIRY_KEY.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
+    token_info::set_number(&mut usage.info, EXPIRY_KEY, until);
     cx.view.put_usage(trigger.serial, usage);
     Ok(until)
 }
@@ -151,13 +149,8 @@ pub(super) fn non_blank(parameter: Option<&str>) -> Option<&str> {
 
 /// Uses the given seed or generates one. The seed never leaves the server.
 pub(super) fn set_seed(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-    if request.seed.provided.is_some() && request.seed.generate {
-        return Err(Refusal::SeedAndGenkey.into());
-    }
-    draft.seed = Some(match &request.seed.provided {
-        Some(input) => parse_seed(input)?,
-        None => seed::generate(&mut cx.random, SEED_BYTES),
-    });
+    let requested = requested_seed(cx, request, SEED_BYTES)?;
+    draft.seed = Some(requested.unwrap_or_else(|| seed::generate(&mut cx.random, SEED_BYTES)));
     draft.token.digits = request.otplen.unwrap_or_else(|| cx.view.configuration().settings.default_digits());
     Ok(())
 }

@@ -7,8 +7,8 @@ use serde_json::json;
 
 use super::pw::{parse_stored, stored_form};
 use super::{
-    Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
-    TokenError, TokenRules, Verification, seed_text,
+    Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, TokenDraft, TokenError,
+    TokenRules, Verification, seed_text,
 };
 use crate::algo::code_list;
 use crate::context::Context;
@@ -70,7 +70,7 @@ impl TokenRules for Tan {
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let mut used = used_indexes(attempt.usage);
         let Some(index) = find_code(attempt)?.filter(|index| !used.contains(index)) else {
-            return Ok(Verification::Refused(ResyncUpdate::Keep));
+            return Ok(Verification::WRONG);
         };
         used.push(index);
         let info_updates = vec![InfoUpdate { key: USED_CODES_KEY, value: format_indexes(&used) }];

@@ -68,10 +68,10 @@ impl TokenRules for Totp {
         let clock = Clock::from_attempt(attempt)?;
         let window = attempt.token.count_window.into();
         Ok(match hotp.find(attempt.otp, window_around(clock.current, window, window)) {
-            Some(step) if step < attempt.usage.next_counter => Verification::Refused(ResyncUpdate::Keep),
+            Some(step) if step < attempt.usage.next_counter => Verification::WRONG,
             Some(step) => clock.accept(step, ResyncUpdate::Keep),
             None if attempt.settings.auto_resync_enabled() => auto_resync(attempt, &hotp, &clock),
-            None => Verification::Refused(ResyncUpdate::Keep),
+            None => Verification::WRONG,
         })
     }
 
@@ -224,7 +224,7 @@ impl Clock {
                 resync: update,
                 ..Proof::with_counter(step)
             }),
-            None => Verification::Refused(ResyncUpdate::Keep),
+            None => Verification::WRONG,
         }
     }
 
@@ -243,15 +243,15 @@ fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verificatio
     let centre = clock.current.saturating_add(attempt.token.count_window.into());
     let sync = attempt.token.sync_window.into();
     let Some(step) = hotp.find(attempt.otp, window_around(centre, sync, sync)) else {
-        return Verification::Refused(ResyncUpdate::Keep);
+        return Verification::WRONG;
     };
     if step < attempt.usage.next_counter {
-        return Verification::Refused(ResyncUpdate::Keep);
+        return Verification::WRONG;
     }
     let seen = ResyncUpdate::Remember(AutoResync { counter: step, due_at: None });
     match attempt.usage.auto_resync.map(|first| step.checked_sub(first.counter)) {
         None => Verification::Refused(seen),
-        Some(None | Some(0)) => Verification::Refused(ResyncUpdate::Keep),
+        Some(None | Some(0)) => Verification::WRONG,
         Some(Some(distance)) if distance > AUTO_RESYNC_STEPS_MAX => Verification::Refused(seen),
         Some(Some(_)) => clock.accept(step, ResyncUpdate::Clear),
     }

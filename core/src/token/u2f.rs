@@ -8,7 +8,7 @@ use super::fido2::credential::{LAST_AUTH_AT, format_timestamp};
 use super::fido2::{Assertion, domain_of, split_before_json};
 use super::{
     AnsweredChallenge, Attempt, InfoUpdate, LoginModes, NewChallenge, Profile, Proof, ResponseMode,
-    RestoreWindow, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
+    RestoreWindow, TokenDraft, TokenError, TokenRules, Verification,
 };
 use crate::algo::u2f::{
     ExpectedClientData, U2fError, challenge_text, from_webauthn, verify_assertion, verify_registration,
@@ -25,7 +25,7 @@ use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
 use crate::settings::Settings;
 use crate::text::base64url;
 use crate::token::Attribute;
-use crate::token::challenge::validity_seconds;
+use crate::token::challenge::{read_data, validity_seconds};
 use crate::token::init::{EnrollmentDetail, Init};
 use crate::user::RealmName;
 
@@ -112,7 +112,7 @@ impl TokenRules for U2f {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
+        let Some(answered) = attempt.challenge else { return Ok(Verification::WRONG) };
         let last_counter = stored_counter(attempt.token, attempt.usage)?;
         match verify_response(attempt, answered)? {
             Ok(counter) => Ok(check_counter(attempt, answered, last_counter, counter)),
@@ -280,8 +280,7 @@ fn verify_response(
         #[serde(default)]
         facets: Vec<String>,
     }
-    let expected: ChallengeData = serde_json::from_str(answered.data)
-        .map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))?;
+    let expected: ChallengeData = read_data(answered.data)?;
     let info = &attempt.token.info;
     let app_id = token_info::text(info, APP_ID).unwrap_or_default();
     let handle = token_info::text(info, KEY_HANDLE).and_then(base64url::decode);

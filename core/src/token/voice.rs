@@ -6,8 +6,8 @@ use super::email::counter_of_sent_otp;
 use super::hmac::hotp_for_token;
 use super::sms::{PHONE, non_blank, sent_challenge};
 use super::{
-    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
-    TokenError, TokenRules, Verification,
+    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, TokenDraft, TokenError,
+    TokenRules, Verification,
 };
 use crate::algo::seed;
 use crate::context::Context;
@@ -58,7 +58,7 @@ impl TokenRules for Voice {
             attempt.challenge.and_then(|challenge| counter_of_sent_otp(challenge.data, COUNTER));
         Ok(match call_counter {
             Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::NO_COUNTER),
-            Some(_) | None => Verification::Refused(ResyncUpdate::Keep),
+            Some(_) | None => Verification::WRONG,
         })
     }
 

@@ -6,10 +6,7 @@ use sha1::Sha1;
 use tessera_texts::text;
 use zeroize::Zeroizing;
 
-use super::{
-    Attempt, LoginModes, OtpPair, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
-    Verification,
-};
+use super::{Attempt, LoginModes, OtpPair, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification};
 use crate::algo::yubikey::is_modhex;
 use crate::context::Context;
 use crate::decision::facts::{Answer, Question};
@@ -61,19 +58,18 @@ impl TokenRules for Yubico {
 
     /// An inconclusive reply is a server failure and does not count as a failed attempt.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let refused = Ok(Verification::Refused(ResyncUpdate::Keep));
         match (attempt.answer, secret(attempt)?, matching_otp(attempt)) {
             (Some(Answer::Yubico { nonce, body }), Some(secret), Some(otp)) => {
                 match verdict(body, otp.expose(), nonce, &secret) {
                     Some(true) => Ok(Verification::Accepted(Proof::with_counter(1))),
-                    Some(false) => refused,
+                    Some(false) => Ok(Verification::WRONG),
                     None => Err(TokenError::Unusable("the validation server's reply was inconclusive")),
                 }
             }
             (Some(Answer::Unavailable(_)), ..) => {
                 Err(TokenError::Unusable("no Yubico validation server responded"))
             }
-            _ => refused,
+            _ => Ok(Verification::WRONG),
         }
     }
 

@@ -6,10 +6,10 @@ use data_encoding::HEXLOWER;
 use tessera_texts::text;
 use zeroize::Zeroizing;
 
-use super::hmac::parse_seed;
+use super::hmac::requested_seed;
 use super::{
-    Attempt, InfoUpdate, LoginModes, OtpPair, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
-    TokenError, TokenRules, Verification, seed_text,
+    Attempt, InfoUpdate, LoginModes, OtpPair, Profile, Proof, RestoreWindow, TokenDraft, TokenError,
+    TokenRules, Verification, seed_text,
 };
 use crate::algo::seed;
 use crate::algo::yubikey::{OTP_CHARS, OTPS_PER_SESSION, OtpPayload, decrypt, is_modhex};
@@ -45,14 +45,7 @@ impl TokenRules for Yubikey {
     }
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-        if request.seed.provided.is_some() && request.seed.generate {
-            return Err(Refusal::SeedAndGenkey.into());
-        }
-        let key = match &request.seed.provided {
-            Some(input) => parse_seed(input)?,
-            None if request.seed.generate => seed::generate(&mut cx.random, KEY_BYTES),
-            None => return Err(Refusal::MissingParameter("otpkey").into()),
-        };
+        let key = requested_seed(cx, request, KEY_BYTES)?.ok_or(Refusal::MissingParameter("otpkey"))?;
         if key.expose().len() != 2 * KEY_BYTES {
             return Err(Refusal::invalid("otpkey", text!(error_aes_key_must_32)).into());
         }
@@ -71,10 +64,10 @@ impl TokenRules for Yubikey {
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let Some(token) = decode_otp(attempt, attempt.otp)? else {
-            return Ok(Verification::Refused(ResyncUpdate::Keep));
+            return Ok(Verification::WRONG);
         };
         if token.counter < attempt.usage.next_counter {
-            return Ok(Verification::Refused(ResyncUpdate::Keep));
+            return Ok(Verification::WRONG);
         }
         let value = InfoValue::Text(HEXLOWER.encode(&token.private_id).into());
         let updates = stored_private_id(attempt).is_none().then_some(InfoUpdate { key: PRIVATE_ID, value });

@@ -13,7 +13,7 @@ use crate::algo::webauthn::{AuthenticatorStatus, Requirements};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policy_lookup::{PolicyTarget, merged_list, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, merged_list, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FIDO2_USER_VERIFICATION;
 use crate::policy::catalogue::authorization::FIDO2_ALLOWED_AUTHENTICATORS;
@@ -21,7 +21,7 @@ use crate::policy::value::WordList;
 use crate::record::{InfoValue, TokenV1, token_info, transaction_root};
 use crate::secret::hmac_sha256;
 use crate::text::base64url;
-use crate::token::challenge::validity_seconds;
+use crate::token::challenge::{challenged_user, read_data, validity_seconds};
 use crate::token::{
     AnsweredChallenge, Attempt, Attribute, InfoUpdate, NewChallenge, Proof, TokenError, Verification,
 };
@@ -94,9 +94,7 @@ impl Fido2Challenge {
         struct StoredChallengeData {
             challenge: String,
         }
-        let data: Option<StoredChallengeData> = serde_json::from_str(data).ok();
-        let question = data.and_then(|StoredChallengeData { challenge }| Self::read(&challenge));
-        question.ok_or(TokenError::Unusable("the stored challenge is corrupt"))
+        read_data(&read_data::<StoredChallengeData>(data)?.challenge)
     }
 }
 
@@ -135,10 +133,7 @@ pub(super) fn issue_challenge(
     message: String,
 ) -> Result<NewChallenge, Stop> {
     let stored = load_credential(trigger.token)?;
-    let owner = match trigger.auth.user {
-        Some(user) => Some(user.clone()),
-        None => resolve_owner(cx, trigger.token)?,
-    };
+    let owner = challenged_user(cx, trigger)?;
     let subject = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
     let configured =
         value(cx, &FIDO2_USER_VERIFICATION, subject)?.and_then(|WordList(words)| words.into_iter().next());

@@ -16,7 +16,7 @@ use crate::record::token_info::set_text;
 use crate::record::{TokenInfo, TokenType, TokenV1, token_info};
 use crate::secret::{Purpose, Sealed, SecretText};
 use crate::settings::Settings;
-use crate::token::hmac::parse_seed;
+use crate::token::hmac::requested_seed;
 use crate::token::init::{EnrollmentDetail, Init};
 use crate::token::{NewChallenge, TokenDraft, challenge};
 use crate::user::Serial;
@@ -105,12 +105,8 @@ pub(super) fn begin(
     draft: &mut TokenDraft,
     suite: &Suite,
 ) -> Result<(), Stop> {
-    let secret = match &request.seed.provided {
-        Some(_) if request.seed.generate => return Err(Refusal::SeedAndGenkey.into()),
-        Some(input) => parse_seed(input)?,
-        None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),
-        None => return Err(Refusal::invalid("genkey", "the rollout requires genkey=1 or an otpkey").into()),
-    };
+    let secret = requested_seed(cx, request, SEED_BYTES)?
+        .ok_or_else(|| Refusal::invalid("genkey", "the rollout requires genkey=1 or an otpkey"))?;
     let sealed = cx.facts.keyring.seal(
         Purpose::Seed,
         &shared_secret_context(draft.serial.as_str()),

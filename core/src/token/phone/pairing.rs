@@ -51,9 +51,7 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
     let until =
         cx.facts.now.plus_seconds(cx.view.configuration().settings.pairing_timeout_seconds()).seconds();
     token.info.insert(PARTITION_KEY.into(), InfoValue::Integer(partition.into()));
-    token
-        .info
-        .insert(PAIRING_EXPIRY_KEY.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
+    token_info::set_number(&mut token.info, PAIRING_EXPIRY_KEY, until);
     Ok(partition)
 }
 

@@ -11,17 +11,18 @@ use super::{PRIVACYIDEA_APP, PUSH_APP_KEY, PushChallengeData, PushResponse, UNPA
 use crate::algo::rsa::{PhoneKey, SigningKey};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
+use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decision::facts::Question as Outside;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{PUSH_CONFIRMATION, PUSHTOKEN_PAIRING_URL};
 use crate::policy::value::WordList;
 use crate::record::token_info::set_text;
-use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1, token_info};
+use crate::record::{TokenInfo, TokenType, TokenV1, token_info};
 use crate::secret::{Keyring, SecretText, constant_time_eq};
 use crate::text::url::Url;
 use crate::time::UnixMillis;
+use crate::token::challenge::challenged_user;
 use crate::token::init::EnrollmentDetail;
 use crate::token::phone::endpoint::{self, PRIVACYIDEA_PAIRING};
 use crate::token::phone::{Callback, KEY_RECEIVED, set_state, state};
@@ -131,7 +132,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
     set_text(info, URL, &url);
     set_text(info, CREDENTIAL, &hash(&credential));
     info.remove(USED_CREDENTIAL);
-    info.insert(CREDENTIAL_EXPIRY.into(), InfoValue::Integer(i64::try_from(until).unwrap_or(i64::MAX)));
+    token_info::set_number(info, CREDENTIAL_EXPIRY, until);
     if state(info).is_empty() {
         set_state(info, UNPAIRED);
         draft.token.active = false;
@@ -229,12 +230,8 @@ impl Phone<'_> {
         if let Some(url) = token_info::text(&self.token.info, URL) {
             return Ok(url.to_owned());
         }
-        let callback = Callback::from_policies(
-            cx,
-            self.token,
-            (&PUSHTOKEN_PAIRING_URL, Some(PRIVACYIDEA_PAIRING)),
-            None,
-        )?;
+        let url = (&PUSHTOKEN_PAIRING_URL, Some(PRIVACYIDEA_PAIRING));
+        let callback = Callback::from_policies(cx, self.token, url, None)?;
         normalize_url(&callback.url.unwrap_or_default())
     }
 
@@ -312,10 +309,7 @@ pub(super) fn issue_challenge(
     if !trigger.token.info.contains_key(PUBLIC_KEY) {
         return Err(Refusal::Conflict("the token is not paired with a phone".into()).into());
     }
-    let owner = match trigger.auth.user {
-        Some(user) => Some(user.clone()),
-        None => resolve_owner(cx, trigger.token)?,
-    };
+    let owner = challenged_user(cx, trigger)?;
     let subject = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
     let mode = value(cx, &PUSH_CONFIRMATION, subject)?.and_then(|WordList(words)| words.into_iter().next());
     let mut question = PushPrompt {
