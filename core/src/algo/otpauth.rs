@@ -12,47 +12,6 @@ use crate::text::percent::{ESCAPED, url_encode};
 /// Maximum URI length. The label is truncated to fit.
 pub const LENGTH_MAX: usize = 400;
 
-/// Values for the placeholders in the issuer and label templates.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Placeholders<'a> {
-    /// `<u>`: the owner's login.
-    pub login: &'a str,
-    /// `<r>`: the owner's realm.
-    pub realm: &'a str,
-    /// `<s>`: the serial.
-    pub serial: &'a str,
-    /// `<d>`: the description.
-    pub description: &'a str,
-}
-
-impl Placeholders<'_> {
-    /// Fills a template. Placeholders in the values themselves are not expanded.
-    #[must_use]
-    pub fn fill(&self, template: &str) -> String {
-        let mut filled = String::with_capacity(template.len() + 32);
-        let mut rest = template;
-        while let Some((before, after)) = rest.split_once('<') {
-            filled.push_str(before);
-            let known =
-                [("u>", self.login), ("r>", self.realm), ("s>", self.serial), ("d>", self.description)];
-            let found =
-                known.iter().find_map(|(name, value)| after.strip_prefix(name).map(|rest| (rest, *value)));
-            rest = match found {
-                Some((after, value)) => {
-                    filled.push_str(value);
-                    after
-                }
-                None => {
-                    filled.push('<');
-                    after
-                }
-            };
-        }
-        filled.push_str(rest);
-        filled
-    }
-}
-
 /// Form-encodes `text`; spaces become `+`.
 #[must_use]
 pub fn form_encode(text: &str) -> String {
@@ -137,14 +96,8 @@ pub fn uri(content: &Otpauth<'_>) -> SecretText {
     let query = query(content);
     let fixed_len = "otpauth://".len() + kind.len() + "/".len() + "?".len() + query.expose().len();
     let label = label(content.issuer, content.account, LENGTH_MAX.saturating_sub(fixed_len));
-    let mut uri = String::with_capacity(fixed_len + label.len());
-    uri.push_str("otpauth://");
-    uri.push_str(kind);
-    uri.push('/');
-    uri.push_str(&label);
-    uri.push('?');
-    uri.push_str(query.expose());
-    SecretText::new(uri)
+    // `concat` allocates once, so it leaves no copy of the seed.
+    SecretText::new(["otpauth://", kind, "/", &label, "?", query.expose()].concat())
 }
 
 /// Removes colons but keeps the name readable: `ACME: VPN` becomes `ACME VPN`, and `vpn:8443` becomes `vpn-8443`.
@@ -190,24 +143,14 @@ fn query(content: &Otpauth<'_>) -> SecretText {
 
 /// Percent-encodes `<issuer>:<account>`, truncated to `max_len` at a character boundary.
 fn label(issuer: &str, account: &str, max_len: usize) -> String {
+    let encode =
+        |c: char| percent_encode(c.encode_utf8(&mut [0; 4]).as_bytes(), ESCAPED_IN_LABEL).to_string();
     let mut label = String::new();
-    let mut buffer = [0; 4];
-    let push_encoded = |c: char, label: &mut String, buffer: &mut [u8; 4]| {
-        let escaped = percent_encode(c.encode_utf8(buffer).as_bytes(), ESCAPED_IN_LABEL).to_string();
-        let fits = label.len() + escaped.len() <= max_len;
-        if fits {
-            label.push_str(&escaped);
-        }
-        fits
-    };
-    if !issuer.chars().all(|c| push_encoded(c, &mut label, &mut buffer)) || label.len() == max_len {
-        return label;
-    }
-    label.push(':');
-    for c in account.chars() {
-        if !push_encoded(c, &mut label, &mut buffer) {
+    for piece in issuer.chars().map(encode).chain([":".to_owned()]).chain(account.chars().map(encode)) {
+        if label.len() + piece.len() > max_len {
             break;
         }
+        label.push_str(&piece);
     }
     label
 }
@@ -285,20 +228,6 @@ mod tests {
             let uri = uri(&Otpauth { issuer, account, ..EXAMPLE });
             assert!(uri.expose().starts_with(&format!("otpauth://hotp/{label}?secret=")), "{}", uri.expose());
             assert!(uri.expose().ends_with(&format!("&issuer={parameter}")), "{}", uri.expose());
-        }
-    }
-
-    #[test]
-    fn placeholders_are_not_expanded_recursively() {
-        let names = Placeholders { login: "alice<s>", realm: "corp", serial: "A1", description: "blue" };
-        for (template, expected) in [
-            ("<u>", "alice<s>"),
-            ("<u>@<r> (<s>, <d>)", "alice<s>@corp (A1, blue)"),
-            ("<x> < <U> <", "<x> < <U> <"),
-            ("", ""),
-            ("<<s>>", "<A1>"),
-        ] {
-            assert_eq!(names.fill(template), expected, "{template}");
         }
     }
 

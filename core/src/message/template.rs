@@ -20,7 +20,7 @@ pub struct MessageValues<'a> {
 const PLACEHOLDER_MAX: usize = 100;
 
 /// Expands placeholders in a single pass, so substituted values are not expanded. Unknown placeholders are kept.
-fn fill<V: AsRef<str>>(text: &str, value_of: impl Fn(&str) -> Option<V>) -> String {
+pub(crate) fn fill<V: AsRef<str>>(text: &str, value_of: impl Fn(&str) -> Option<V>) -> String {
     let mut filled = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find(['<', '$']) {
@@ -359,5 +359,19 @@ mod tests {
         let otp = SecretText::from("1");
         let mail = text.fill(MessageValues { otp: &otp, serial: "E1", transaction: "" }, None);
         assert_eq!(mail.subject.expose(), "X  Bcc: all@example.org");
+    }
+
+    #[test]
+    fn label_placeholders_are_not_expanded_recursively() {
+        let values = BTreeMap::from([("<u>", "alice<s>"), ("<r>", "corp"), ("<s>", "A1"), ("<d>", "blue")]);
+        for (template, expected) in [
+            ("<u>", "alice<s>"),
+            ("<u>@<r> (<s>, <d>)", "alice<s>@corp (A1, blue)"),
+            ("<x> < <U> <", "<x> < <U> <"),
+            ("", ""),
+            ("<<s>>", "<A1>"),
+        ] {
+            assert_eq!(fill(template, |name| values.get(name)), expected, "{template}");
+        }
     }
 }

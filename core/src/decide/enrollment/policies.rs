@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_texts::text;
 
-use crate::algo::otpauth::Placeholders;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::pin::store_pin;
 use crate::decide::policy_lookup::{PolicyTarget, named_value, resolve_owner_or_fail, value};
 use crate::decision::{Refusal, Stop};
+use crate::message::template::fill;
 use crate::policy::Scope;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::enrollment::{
@@ -281,14 +281,20 @@ pub(crate) fn app_labels(
 ) -> Result<(String, String), Stop> {
     let login = policy_scope.user.as_ref().map_or("", |user| user.login.as_str());
     let realm = policy_scope.user.as_ref().map_or("", |user| user.display_realm.as_str());
-    let placeholders = Placeholders { login, realm, serial: serial.as_str(), description };
+    let value_of = |placeholder: &str| match placeholder {
+        "<u>" => Some(login),
+        "<r>" => Some(realm),
+        "<s>" => Some(serial.as_str()),
+        "<d>" => Some(description),
+        _ => None,
+    };
     let first_non_empty = |texts: Vec<Box<str>>| texts.into_iter().find(|text| !text.is_empty());
     let issuer = match first_non_empty(policy_scope.values(cx, &TOKENISSUER)?) {
-        Some(issuer) => placeholders.fill(&issuer),
+        Some(issuer) => fill(&issuer, value_of),
         None => cx.view.configuration().settings.site_name().to_owned(),
     };
     let account = match first_non_empty(policy_scope.values(cx, &TOKENLABEL)?) {
-        Some(label) => placeholders.fill(&label),
+        Some(label) => fill(&label, value_of),
         None if login.is_empty() => serial.to_string(),
         None => login.to_owned(),
     };
