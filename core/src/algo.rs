@@ -23,3 +23,4 @@ pub mod webauthn;
 pub mod yubikey;
 
 pub use hash::HashAlgorithm;
+pub(crate) use hash::mac;

@@ -7,7 +7,7 @@ use md5::Md5;
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 use subtle::ConstantTimeEq;
-use tessera_core::algo::pbkdf2;
+use tessera_core::algo::{HashAlgorithm, pbkdf2};
 
 use super::UnusableHash;
 
@@ -85,7 +85,7 @@ impl Hash {
 /// rounds of HMAC-SHA-1.
 fn atlassian_matches(bytes: &[u8], password: &[u8]) -> bool {
     bytes.split_at_checked(16).is_some_and(|(salt, checksum)| {
-        pbkdf2::derive_sha1(password, salt, 10_000, 32).ct_eq(checksum).into()
+        pbkdf2::derive(HashAlgorithm::Sha1, password, salt, 10_000, 32).ct_eq(checksum).into()
     })
 }
 

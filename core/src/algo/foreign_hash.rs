@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
+use super::HashAlgorithm;
 use crate::algo::pbkdf2;
 use crate::secret::{SecretText, constant_time_eq, plain};
 
@@ -109,9 +110,9 @@ impl CryptScheme {
         let ["", scheme, fields @ ..] = fields.as_slice() else { return Err(InvalidHash::UnsupportedScheme) };
         match *scheme {
             "argon2id" | "argon2i" | "argon2d" => check_argon2(fields).map(|()| Self::Argon2),
-            "pbkdf2" => Pbkdf2Hash::parse(fields, pbkdf2::derive_sha1, 20).map(Self::Pbkdf2),
-            "pbkdf2-sha256" => Pbkdf2Hash::parse(fields, pbkdf2::derive_sha256, 32).map(Self::Pbkdf2),
-            "pbkdf2-sha512" => Pbkdf2Hash::parse(fields, pbkdf2::derive_sha512, 64).map(Self::Pbkdf2),
+            "pbkdf2" => Pbkdf2Hash::parse(fields, HashAlgorithm::Sha1).map(Self::Pbkdf2),
+            "pbkdf2-sha256" => Pbkdf2Hash::parse(fields, HashAlgorithm::Sha256).map(Self::Pbkdf2),
+            "pbkdf2-sha512" => Pbkdf2Hash::parse(fields, HashAlgorithm::Sha512).map(Self::Pbkdf2),
             "5" => check_sha_crypt(fields, 43).map(|()| Self::ShaCrypt),
             "6" => check_sha_crypt(fields, 86).map(|()| Self::ShaCrypt),
             "2a" | "2b" | "2y" => check_bcrypt(fields).map(|()| Self::Bcrypt),
@@ -120,36 +121,32 @@ impl CryptScheme {
     }
 }
 
-type DeriveKey = fn(&[u8], &[u8], u32, usize) -> Zeroizing<Vec<u8>>;
-
 /// A PBKDF2 hash in passlib's format.
 #[derive(derive_more::Debug)]
 #[debug("Pbkdf2Hash")]
 pub struct Pbkdf2Hash {
-    derive: DeriveKey,
+    hash: HashAlgorithm,
     iterations: u32,
     salt: Vec<u8>,
     digest: Zeroizing<Vec<u8>>,
 }
 
 impl Pbkdf2Hash {
-    fn parse(fields: &[&str], derive: DeriveKey, digest_len: usize) -> Result<Self, InvalidHash> {
+    fn parse(fields: &[&str], hash: HashAlgorithm) -> Result<Self, InvalidHash> {
         let [iterations, salt, digest] = fields else { return Err(InvalidHash::Malformed) };
         // passlib's base64 has `.` in place of `+`.
         let decode = |text: &str| base64(&text.replace('.', "+"));
         let iterations = cost(iterations, "", &(1..=pbkdf2::ITERATIONS_MAX))?;
         let digest = Zeroizing::new(decode(digest)?);
-        require(digest.len() == digest_len)?;
-        Ok(Self { derive, iterations, salt: decode(salt)?, digest })
+        require(digest.len() == hash.output_len())?;
+        Ok(Self { hash, iterations, salt: decode(salt)?, digest })
     }
 
     /// Verifies a password. This is slow, so decisions must not call it.
     #[must_use]
     pub fn verify(&self, password: &[u8]) -> bool {
-        constant_time_eq(
-            &(self.derive)(password, &self.salt, self.iterations, self.digest.len()),
-            &self.digest,
-        )
+        let derived = pbkdf2::derive(self.hash, password, &self.salt, self.iterations, self.digest.len());
+        constant_time_eq(&derived, &self.digest)
     }
 }
 

@@ -2,29 +2,15 @@
 
 mod suite;
 
-use hmac::{Hmac, Mac};
-use sha1::{Digest, Sha1};
-use sha2::{Sha256, Sha512};
 use zeroize::Zeroizing;
 
 pub use suite::{ChallengeFormat, InvalidSuite, Suite};
 
 use super::hotp::{Code, truncate};
-use crate::algo::HashAlgorithm;
-use crate::secret::{constant_time_eq, keyed_mac};
+use crate::secret::constant_time_eq;
 
 /// Size of the challenge field in the data input (RFC 6287 section 5.1).
 const QUESTION_BYTES: usize = 128;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum InputError {
-    #[error("the challenge contains characters that its format does not allow")]
-    QuestionFormat,
-    #[error("the challenge is empty or too long")]
-    QuestionLength,
-    #[error("the session information is too long")]
-    SessionLength,
-}
 
 /// Input to the OCRA computation. Fields that the suite does not use are ignored.
 #[derive(Clone, Copy, Debug, Default)]
@@ -41,15 +27,12 @@ pub struct Input<'a> {
     pub step: u64,
 }
 
-/// Computes the OCRA response (RFC 6287 section 5.2).
-pub fn code(suite: &Suite, key: &[u8], input: &Input<'_>) -> Result<Code, InputError> {
-    let data = data_input(suite, input)?;
-    let number = match suite.hash {
-        HashAlgorithm::Sha1 => truncate(&mac::<Hmac<Sha1>>(key, &data)),
-        HashAlgorithm::Sha256 => truncate(&mac::<Hmac<Sha256>>(key, &data)),
-        HashAlgorithm::Sha512 => truncate(&mac::<Hmac<Sha512>>(key, &data)),
-    };
-    Ok(match suite.digits {
+/// Computes the OCRA response (RFC 6287 section 5.2). Returns `None` if the challenge or the session information does
+/// not fit the suite.
+#[must_use]
+pub fn code(suite: &Suite, key: &[u8], input: &Input<'_>) -> Option<Code> {
+    let number = truncate(&suite.hash.hmac(key, &data_input(suite, input)?));
+    Some(match suite.digits {
         0 => Code::from_all_digits(number),
         digits => Code::last_digits(number, digits),
     })
@@ -58,40 +41,17 @@ pub fn code(suite: &Suite, key: &[u8], input: &Input<'_>) -> Result<Code, InputE
 /// Checks `otp` in constant time. Returns false if the input is invalid for the suite.
 #[must_use]
 pub fn verify_code(suite: &Suite, key: &[u8], input: &Input<'_>, otp: &str) -> bool {
-    code(suite, key, input).is_ok_and(|code| constant_time_eq(code.as_str().as_bytes(), otp.as_bytes()))
-}
-
-/// Computes the HMAC of `text` with the suite's hash. OCRA authenticator apps sign URLs this way.
-#[must_use]
-pub fn sign(suite: &Suite, key: &[u8], text: &str) -> Vec<u8> {
-    match suite.hash {
-        HashAlgorithm::Sha1 => mac::<Hmac<Sha1>>(key, text.as_bytes()),
-        HashAlgorithm::Sha256 => mac::<Hmac<Sha256>>(key, text.as_bytes()),
-        HashAlgorithm::Sha512 => mac::<Hmac<Sha512>>(key, text.as_bytes()),
-    }
+    code(suite, key, input).is_some_and(|code| constant_time_eq(code.as_str().as_bytes(), otp.as_bytes()))
 }
 
 /// Hashes `text` with the suite's hash and returns lowercase hex.
 #[must_use]
 pub fn digest_hex(suite: &Suite, text: &str) -> String {
-    data_encoding::HEXLOWER.encode(&digest(suite.hash, text.as_bytes()))
-}
-
-fn mac<M: Mac + hmac::KeyInit>(key: &[u8], data: &[u8]) -> Vec<u8> {
-    let mac: M = keyed_mac(key);
-    mac.chain_update(data).finalize().into_bytes().to_vec()
-}
-
-fn digest(hash: HashAlgorithm, data: &[u8]) -> Zeroizing<Vec<u8>> {
-    Zeroizing::new(match hash {
-        HashAlgorithm::Sha1 => Sha1::digest(data).to_vec(),
-        HashAlgorithm::Sha256 => Sha256::digest(data).to_vec(),
-        HashAlgorithm::Sha512 => Sha512::digest(data).to_vec(),
-    })
+    data_encoding::HEXLOWER.encode(&suite.hash.digest(text.as_bytes()))
 }
 
 /// `DataInput = OCRASuite | 00 | C | Q | P | S | T` (RFC 6287 section 5.1).
-fn data_input(suite: &Suite, input: &Input<'_>) -> Result<Zeroizing<Vec<u8>>, InputError> {
+fn data_input(suite: &Suite, input: &Input<'_>) -> Option<Zeroizing<Vec<u8>>> {
     let session = suite.session.unwrap_or_default();
     let mut data = Zeroizing::new(Vec::with_capacity(suite.text().len() + QUESTION_BYTES + session + 100));
     data.extend_from_slice(suite.text().as_bytes());
@@ -100,17 +60,17 @@ fn data_input(suite: &Suite, input: &Input<'_>) -> Result<Zeroizing<Vec<u8>>, In
         data.extend_from_slice(&input.counter.to_be_bytes());
     }
     let question = question_bytes(suite.format, input.question)?;
-    pad(&mut data, &question, QUESTION_BYTES).ok_or(InputError::QuestionLength)?;
+    pad(&mut data, &question, QUESTION_BYTES)?;
     if let Some(hash) = suite.pin {
-        data.extend_from_slice(&digest(hash, input.pin));
+        data.extend_from_slice(&hash.digest(input.pin));
     }
     if let Some(length) = suite.session {
-        pad(&mut data, input.session.as_bytes(), length).ok_or(InputError::SessionLength)?;
+        pad(&mut data, input.session.as_bytes(), length)?;
     }
     if suite.step_seconds.is_some() {
         data.extend_from_slice(&input.step.to_be_bytes());
     }
-    Ok(data)
+    Some(data)
 }
 
 /// Appends `bytes`, zero-padded to `length`. Returns `None` if they do not fit.
@@ -122,18 +82,12 @@ fn pad(data: &mut Vec<u8>, bytes: &[u8], length: usize) -> Option<()> {
 }
 
 /// Encodes the challenge. Numbers are converted to hex, and an odd number of hex digits gets a trailing 0.
-fn question_bytes(format: ChallengeFormat, question: &str) -> Result<Vec<u8>, InputError> {
-    if question.is_empty() {
-        return Err(InputError::QuestionLength);
-    }
-    if question.len() > 2 * QUESTION_BYTES {
-        return Err(InputError::QuestionLength);
-    }
-    if !question.chars().all(|c| format.allows(c)) {
-        return Err(InputError::QuestionFormat);
+fn question_bytes(format: ChallengeFormat, question: &str) -> Option<Vec<u8>> {
+    if !(1..=2 * QUESTION_BYTES).contains(&question.len()) || !question.chars().all(|c| format.allows(c)) {
+        return None;
     }
     let nibbles = match format {
-        ChallengeFormat::Alphanumeric => return Ok(question.as_bytes().to_vec()),
+        ChallengeFormat::Alphanumeric => return Some(question.as_bytes().to_vec()),
         ChallengeFormat::Numeric => convert_base(question, 10, 16),
         ChallengeFormat::Hexadecimal => question.chars().filter_map(|c| c.to_digit(16)).collect(),
     };
@@ -142,7 +96,7 @@ fn question_bytes(format: ChallengeFormat, question: &str) -> Result<Vec<u8>, In
         [high] => u8::try_from(high * 16).unwrap_or_default(),
         _ => 0,
     };
-    Ok(nibbles.chunks(2).map(byte).collect())
+    Some(nibbles.chunks(2).map(byte).collect())
 }
 
 /// Converts a number to another base. Returns at least one digit, most significant first, without leading zeros.

@@ -9,12 +9,12 @@ pub mod reply_attribute;
 pub(crate) mod user_address;
 mod value_names;
 
-use hmac::{Hmac, KeyInit as _, Mac as _};
+use hmac::{Hmac, Mac as _};
 use md5::{Digest as _, Md5};
 use zeroize::Zeroizing;
 
 use self::dictionary::{MESSAGE_AUTHENTICATOR, USER_PASSWORD, VENDOR_SPECIFIC};
-use crate::secret::constant_time_eq;
+use crate::secret::{constant_time_eq, keyed_mac};
 use crate::text::charset::decode_utf8_or_windows_1252;
 
 pub const PACKET_MAX: usize = 4096;
@@ -128,7 +128,7 @@ impl<'a> Packet<'a> {
         let at = 2 + earlier.map(|(_, value)| 2 + value.len()).sum::<usize>();
         let other_bytes = self.attributes.get(..at).zip(self.attributes.get(at + sent.len()..));
         let expected = other_bytes
-            .and_then(|(before, after)| hmac(secret, &[&self.head(), request, before, &[0; 16], after]));
+            .map(|(before, after)| hmac(secret, &[&self.head(), request, before, &[0; 16], after]));
         if expected.is_some_and(|expected| constant_time_eq(&expected, sent)) {
             Signature::Valid
         } else {
@@ -232,7 +232,7 @@ impl<'a> PacketBuilder<'a> {
         let Self { code, identifier, request, secret, attributes } = self;
         let [.., high, low] = (SIGNED_PACKET_MIN + attributes.len()).to_be_bytes();
         let head = [code, identifier, high, low];
-        let mac = hmac(secret, &[&head, &request, &MAC_HEADER, &[0; 16], &attributes]).unwrap_or_default();
+        let mac = hmac(secret, &[&head, &request, &MAC_HEADER, &[0; 16], &attributes]);
         let authenticator = match code {
             ACCESS_REQUEST | STATUS_SERVER => request,
             _ => md5(&[&head, &request, &MAC_HEADER, &mac, &attributes, secret]),
@@ -259,10 +259,8 @@ fn md5(parts: &[&[u8]]) -> [u8; 16] {
     parts.iter().fold(Md5::new(), Md5::chain_update).finalize().into()
 }
 
-/// Never returns `None`, because HMAC accepts keys of any length.
-fn hmac(secret: &[u8], parts: &[&[u8]]) -> Option<[u8; 16]> {
-    let mac = Hmac::<Md5>::new_from_slice(secret).ok()?;
-    Some(parts.iter().fold(mac, Hmac::chain_update).finalize().into_bytes().into())
+fn hmac(secret: &[u8], parts: &[&[u8]]) -> [u8; 16] {
+    parts.iter().fold(keyed_mac::<Hmac<Md5>>(secret), Hmac::chain_update).finalize().into_bytes().into()
 }
 
 #[cfg(test)]

@@ -114,8 +114,7 @@ impl Requirements<'_> {
         let origin = self.check_client_data("webauthn.create", client_data)?;
         let Attestation { format, certificate, authenticator_data } =
             Attestation::read(object).ok_or(WebauthnError::MalformedData)?;
-        let (report, rest) = self.check_authenticator(&authenticator_data)?;
-        let (credential, flags) = (rest.bytes, rest.flags);
+        let (status, flags, credential) = self.check_authenticator(&authenticator_data)?;
         if flags & HAS_CREDENTIAL == 0 {
             return Err(WebauthnError::MalformedData);
         }
@@ -127,7 +126,7 @@ impl Requirements<'_> {
             return Err(WebauthnError::MalformedData);
         }
         let mut extensions = keys;
-        let algorithm = Key::read(&mut extensions)?.algorithm();
+        let algorithm = Key::read(&mut extensions)?.algorithm;
         let public_key = keys.get(..keys.len() - extensions.len()).unwrap_or_default().to_vec();
         expect_end(extensions, flags)?;
         Ok(Credential {
@@ -139,7 +138,7 @@ impl Requirements<'_> {
             format,
             certificate,
             flags,
-            status: report,
+            status,
         })
     }
 
@@ -152,11 +151,11 @@ impl Requirements<'_> {
         signature: &[u8],
     ) -> Result<AuthenticatorStatus, WebauthnError> {
         self.check_client_data("webauthn.get", client_data)?;
-        let (report, rest) = self.check_authenticator(authenticator_data)?;
-        if rest.flags & HAS_CREDENTIAL != 0 {
+        let (report, flags, rest) = self.check_authenticator(authenticator_data)?;
+        if flags & HAS_CREDENTIAL != 0 {
             return Err(WebauthnError::MalformedData);
         }
-        expect_end(rest.bytes, rest.flags)?;
+        expect_end(rest, flags)?;
         let message = [authenticator_data, &Sha256::digest(client_data)].concat();
         let key = Key::read(&mut &*public_key)?;
         if key.verify(&message, signature) { Ok(report) } else { Err(WebauthnError::InvalidSignature) }
@@ -175,15 +174,13 @@ impl Requirements<'_> {
             return Err(WebauthnError::WrongOperation);
         }
         let challenge = BASE64URL_NOPAD.decode(sent.challenge.trim_end_matches('=').as_bytes());
-        if challenge.is_ok_and(|challenge| challenge == self.challenge) {
-            if self.accepts_origin(&sent.origin) && !sent.cross_origin {
-                Ok(sent.origin.into_owned())
-            } else {
-                Err(WebauthnError::OriginMismatch)
-            }
-        } else {
-            Err(WebauthnError::Challenge)
+        if !challenge.is_ok_and(|challenge| challenge == self.challenge) {
+            return Err(WebauthnError::Challenge);
         }
+        if !self.accepts_origin(&sent.origin) || sent.cross_origin {
+            return Err(WebauthnError::OriginMismatch);
+        }
+        Ok(sent.origin.into_owned())
     }
 
     fn accepts_origin(&self, origin: &str) -> bool {
@@ -193,10 +190,11 @@ impl Requirements<'_> {
             || origin::is_computer_name(origin)
     }
 
+    /// Returns the status, the flags and the variable-length rest of the authenticator data.
     fn check_authenticator<'a>(
         &self,
         data: &'a [u8],
-    ) -> Result<(AuthenticatorStatus, TrailingData<'a>), WebauthnError> {
+    ) -> Result<(AuthenticatorStatus, u8, &'a [u8]), WebauthnError> {
         let (site, data) = data.split_first_chunk::<32>().ok_or(WebauthnError::MalformedData)?;
         let (flags, data) = data.split_first().ok_or(WebauthnError::MalformedData)?;
         let (counter, bytes) = data.split_first_chunk::<4>().ok_or(WebauthnError::MalformedData)?;
@@ -219,14 +217,8 @@ impl Requirements<'_> {
             may_be_backed_up: has(BACKUP_ELIGIBLE),
             is_backed_up: has(BACKED_UP),
         };
-        Ok((report, TrailingData { flags: *flags, bytes }))
+        Ok((report, *flags, bytes))
     }
-}
-
-/// The variable-length part of the authenticator data.
-struct TrailingData<'a> {
-    flags: u8,
-    bytes: &'a [u8],
 }
 
 /// Checks that no data remains, except for extensions if the extension flag is set.

@@ -14,15 +14,6 @@ pub const OTP_CHARS: usize = 32;
 /// The CRC residue of an intact block.
 const CRC_RESIDUE: u16 = 0xf0b8;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum InvalidOtp {
-    #[error("expected 32 modhex characters")]
-    Encoding,
-    /// The checksum does not match, because the key is wrong or the OTP was mistyped.
-    #[error("wrong checksum")]
-    Checksum,
-}
-
 #[derive(Clone, derive_more::Debug, PartialEq, Eq)]
 #[debug("OtpPayload(counter {counter})")]
 pub struct OtpPayload {
@@ -48,19 +39,20 @@ pub fn decode_modhex(text: &str) -> Option<Vec<u8>> {
     modhex()?.decode(text.as_bytes()).ok()
 }
 
-/// Decrypts the last 32 characters of an OTP, which must be lowercase.
-pub fn decrypt(key: &[u8; 16], otp: &str) -> Result<OtpPayload, InvalidOtp> {
-    let cipher: [u8; 16] =
-        decode_modhex(otp).and_then(|bytes| bytes.try_into().ok()).ok_or(InvalidOtp::Encoding)?;
+/// Decrypts the last 32 characters of an OTP, which must be lowercase. Returns `None` if they are malformed or the
+/// checksum is wrong.
+#[must_use]
+pub fn decrypt(key: &[u8; 16], otp: &str) -> Option<OtpPayload> {
+    let cipher: [u8; 16] = decode_modhex(otp)?.try_into().ok()?;
     let mut block = aes::Block::from(cipher);
     Aes128::new(&(*key).into()).decrypt_block(&mut block);
     let plain: Zeroizing<[u8; 16]> = Zeroizing::new(block.into());
     if crc(&*plain) != CRC_RESIDUE {
-        return Err(InvalidOtp::Checksum);
+        return None;
     }
     let [a, b, c, d, e, f, usage_low, usage_high, _, _, _, session, ..] = *plain;
     let usage = u16::from_le_bytes([usage_low, usage_high]);
-    Ok(OtpPayload {
+    Some(OtpPayload {
         private_id: [a, b, c, d, e, f],
         counter: u64::from(usage) * OTPS_PER_SESSION + u64::from(session),
     })
@@ -112,17 +104,17 @@ mod tests {
     #[test]
     fn rejects_invalid_otps() {
         let table = [
-            ("fcniufvgvjturjgvinhebbvvvvvvvvvv", InvalidOtp::Checksum),
-            ("fcniufvgvjturjgvinhebbbertjnihi", InvalidOtp::Encoding),
-            ("fcniufvgvjturjgvinhebbbertjnihitc", InvalidOtp::Encoding),
-            ("fcniufvgvjturjgvinhebbbertjnihia", InvalidOtp::Encoding),
-            ("FCNIUFVGVJTURJGVINHEBBBERTJNIHIT", InvalidOtp::Encoding),
-            ("", InvalidOtp::Encoding),
+            "fcniufvgvjturjgvinhebbvvvvvvvvvv",
+            "fcniufvgvjturjgvinhebbbertjnihi",
+            "fcniufvgvjturjgvinhebbbertjnihitc",
+            "fcniufvgvjturjgvinhebbbertjnihia",
+            "FCNIUFVGVJTURJGVINHEBBBERTJNIHIT",
+            "",
         ];
-        for (otp, problem) in table {
-            assert_eq!(decrypt(&key(), otp), Err(problem), "{otp}");
+        for otp in table {
+            assert_eq!(decrypt(&key(), otp), None, "{otp}");
         }
-        assert_eq!(decrypt(&[0; 16], OTPS[0].0), Err(InvalidOtp::Checksum), "another key");
+        assert_eq!(decrypt(&[0; 16], OTPS[0].0), None, "another key");
     }
 
     /// The test input is the modhex encoding of ASCII digits.

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use data_encoding::{BASE64_NOPAD, HEXLOWER_PERMISSIVE};
-use hmac::{Hmac, KeyInit, Mac};
+use hmac::Hmac;
 use sha1::Sha1;
 use sha2::{Sha224, Sha256, Sha384, Sha512};
 use zeroize::Zeroizing;
@@ -13,7 +13,8 @@ use super::xml_reader::{Document, Element};
 use super::{Device, ImportError, ParsedTokens, Row, normalize};
 use crate::algo::cbc::{decrypt, strip_padding};
 use crate::algo::pbkdf2::{self, ITERATIONS_MAX, LENGTH_MAX};
-use crate::secret::{SecretText, constant_time_eq, keyed_mac};
+use crate::algo::{HashAlgorithm, mac};
+use crate::secret::{SecretText, constant_time_eq};
 use crate::user::user_input::strip_whitespace;
 
 /// The elements of a token that the parser reads. All others are reported as ignored.
@@ -74,16 +75,12 @@ struct Keys {
 
 type MacFn = fn(&[u8], &[u8]) -> Vec<u8>;
 
-fn compute_mac<M: Mac + KeyInit>(key: &[u8], message: &[u8]) -> Vec<u8> {
-    keyed_mac::<M>(key).chain_update(message).finalize().into_bytes().to_vec()
-}
-
 const MAC_ALGORITHMS: [(&str, MacFn); 5] = [
-    ("#hmac-sha1", compute_mac::<Hmac<Sha1>>),
-    ("#hmac-sha224", compute_mac::<Hmac<Sha224>>),
-    ("#hmac-sha256", compute_mac::<Hmac<Sha256>>),
-    ("#hmac-sha384", compute_mac::<Hmac<Sha384>>),
-    ("#hmac-sha512", compute_mac::<Hmac<Sha512>>),
+    ("#hmac-sha1", mac::<Hmac<Sha1>>),
+    ("#hmac-sha224", mac::<Hmac<Sha224>>),
+    ("#hmac-sha256", mac::<Hmac<Sha256>>),
+    ("#hmac-sha384", mac::<Hmac<Sha384>>),
+    ("#hmac-sha512", mac::<Hmac<Sha512>>),
 ];
 
 /// The serial of the most recently parsed device, and the ID of that device's first key.
@@ -379,26 +376,24 @@ fn derive_key_from_password(
     let length = usize::try_from(length).ok().filter(|length| (1..=LENGTH_MAX).contains(length));
     match (iterations, length) {
         (Some(iterations), Some(length)) => {
-            let derive = select_prf(parameters).map_err(|unknown| {
+            let hash = select_prf(parameters).map_err(|unknown| {
                 error(&format!("the pseudorandom function '{unknown}' is not supported"))
             })?;
-            Ok(derive(password.as_bytes(), &salt, iterations, length))
+            Ok(pbkdf2::derive(hash, password.as_bytes(), &salt, iterations, length))
         }
         _ => Err(error("IterationCount or KeyLength is out of bounds")),
     }
 }
 
-type KdfFn = fn(&[u8], &[u8], u32, usize) -> Zeroizing<Vec<u8>>;
-
 /// Selects the PBKDF2 variant (HMAC-SHA-1 by default). If it is unsupported, returns its name as the error.
-fn select_prf(parameters: &Element) -> Result<KdfFn, String> {
+fn select_prf(parameters: &Element) -> Result<HashAlgorithm, String> {
     let algorithm =
         parameters.child("PRF").and_then(|prf| prf.attribute("Algorithm")).unwrap_or_default().trim();
     let name = algorithm.rsplit(['#', ':']).next().unwrap_or_default();
     match name.to_ascii_lowercase().as_str() {
-        "" | "hmac-sha1" => Ok(pbkdf2::derive_sha1),
-        "hmac-sha256" => Ok(pbkdf2::derive_sha256),
-        "hmac-sha512" => Ok(pbkdf2::derive_sha512),
+        "" | "hmac-sha1" => Ok(HashAlgorithm::Sha1),
+        "hmac-sha256" => Ok(HashAlgorithm::Sha256),
+        "hmac-sha512" => Ok(HashAlgorithm::Sha512),
         _ => Err(name.chars().take(80).collect()),
     }
 }

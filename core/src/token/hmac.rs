@@ -38,7 +38,8 @@ impl TokenRules for Hmac {
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let hash_name = request.hashlib.as_deref().unwrap_or("sha1");
-        let length = seed_len(parse_hash(hash_name).unwrap_or_default());
+        // A generated seed is as long as the hash (RFC 6238 section 5.1).
+        let length = parse_hash(hash_name).unwrap_or_default().output_len();
         let seed = requested_seed(cx, request, length)?.ok_or(Refusal::MissingParameter("otpkey"))?;
         set_oath_params(request, draft, &cx.view.configuration().settings, hash_name);
         draft.set_and_reveal_seed(seed);
@@ -148,15 +149,6 @@ pub(super) fn hotp_for_token(
 /// Returns the token's hash algorithm; an unknown name is treated as SHA-1.
 fn hash_algorithm(token: &TokenV1, fallback: &str) -> HashAlgorithm {
     parse_hash(token_info::text(&token.info, "hashlib").unwrap_or(fallback)).unwrap_or_default()
-}
-
-/// Returns the length of a generated seed, which equals the hash's output length (RFC 6238 section 5.1).
-pub(super) const fn seed_len(hash: HashAlgorithm) -> usize {
-    match hash {
-        HashAlgorithm::Sha1 => 20,
-        HashAlgorithm::Sha256 => 32,
-        HashAlgorithm::Sha512 => 64,
-    }
 }
 
 /// Returns the request's seed, or a new one of `length` bytes if it asks for that. Fails if it does both.

@@ -20,7 +20,7 @@ use super::{
     RestoreWindow, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification, device_pin, seed_text,
 };
 use crate::algo::hotp::WINDOW_MAX;
-use crate::algo::ocra::{Input, Suite, sign, verify_code};
+use crate::algo::ocra::{Input, Suite, verify_code};
 use crate::algo::seed;
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
@@ -290,7 +290,7 @@ fn sign_url(suite: &Suite, key: &[u8], url: &str) -> String {
 }
 
 fn signature(suite: &Suite, key: &[u8], url: &str) -> String {
-    HEXLOWER.encode(&sign(suite, key, url))
+    HEXLOWER.encode(&suite.hash.hmac(key, url.as_bytes()))
 }
 
 /// The counter and time ranges in which to search for a matching response.

@@ -2,11 +2,12 @@
 
 use tessera_texts::text;
 
-use super::hmac::{hotp_for_attempt, oath_uri, parse_seed, seed_len, set_oath_params};
+use super::hmac::{hotp_for_attempt, oath_uri, parse_seed, set_oath_params};
 use super::{
     Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, UriNames, Verification,
 };
+use crate::algo::HashAlgorithm;
 use crate::algo::hotp::Hotp;
 use crate::algo::otpauth::MovingFactor;
 use crate::algo::seed::{self, parse_hash};
@@ -276,7 +277,7 @@ fn default_step(settings: &Settings) -> u64 {
 }
 
 fn generated_seed_len(hash_name: &str) -> Result<usize, Refusal> {
-    parse_hash(hash_name).map(seed_len).ok_or_else(|| {
+    parse_hash(hash_name).map(HashAlgorithm::output_len).ok_or_else(|| {
         Refusal::invalid(
             "hashlib",
             format!("cannot generate a seed for '{hash_name}'; expected sha1, sha256 or sha512"),

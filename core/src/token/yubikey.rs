@@ -125,7 +125,7 @@ fn decode_otp(attempt: &Attempt<'_>, otp: &str) -> Result<Option<OtpPayload>, To
         Err(_) => return Err(TokenError::Unusable("the AES key is not 16 bytes long")),
     };
     // Treat malformed input or a bad checksum as a wrong OTP rather than an error.
-    let Ok(token) = decrypt(&key, encrypted) else { return Ok(None) };
+    let Some(token) = decrypt(&key, encrypted) else { return Ok(None) };
     let same_device = stored_private_id(attempt).is_none_or(|known| {
         constant_time_eq(known.as_bytes(), HEXLOWER.encode(&token.private_id).as_bytes())
     });

@@ -7,7 +7,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, ONE_SERIAL, Secret, optional, required};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::algo::pbkdf2;
+use tessera_core::algo::{HashAlgorithm, pbkdf2};
 use tessera_core::decide::login::privacyidea::offline_refill::{OfflineCredentials, Refill};
 use tessera_core::decision::ErrorKind;
 use tessera_core::secret::SecretText;
@@ -85,7 +85,7 @@ pub(super) async fn build_auth_items(
 /// Hashes a code in Python passlib format, with a ten-byte salt.
 fn hash(code: &SecretText) -> String {
     let [_, _, _, _, _, _, salt @ ..] = Uuid::new_v4().into_bytes();
-    let sum = pbkdf2::derive_sha512(code.expose().as_bytes(), &salt, ROUNDS, 64);
+    let sum = pbkdf2::derive(HashAlgorithm::Sha512, code.expose().as_bytes(), &salt, ROUNDS, 64);
     format!("$pbkdf2-sha512${ROUNDS}${}${}", BASE64_NOPAD.encode(&salt), BASE64_NOPAD.encode(&sum))
         .replace('+', ".")
 }

@@ -94,13 +94,6 @@ impl Suite {
         &self.text
     }
 
-    /// Checks the length and alphabet of a challenge.
-    #[must_use]
-    pub fn accepts_challenge(&self, question: &str) -> bool {
-        (1..=self.challenge_len_max).contains(&question.chars().count())
-            && question.chars().all(|c| self.format.allows(c))
-    }
-
     /// Adds a data input, rejecting duplicates.
     fn add(&mut self, input: &str) -> Result<(), InvalidSuite> {
         const DUPLICATE: InvalidSuite = InvalidSuite("duplicate input");

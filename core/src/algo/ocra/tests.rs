@@ -109,27 +109,20 @@ fn inputs_not_covered_by_rfc_vectors() {
 
 #[test]
 fn rejects_invalid_inputs() {
-    let problem = |text: &str, question: &str| {
-        code(&suite(text), b"key", &Input { question, ..Input::default() }).err()
+    let is_rejected = |text: &str, question: &str| {
+        code(&suite(text), b"key", &Input { question, ..Input::default() }).is_none()
     };
-    assert_eq!(problem("OCRA-1:HOTP-SHA1-6:QN08", "1234567x"), Some(InputError::QuestionFormat));
-    assert_eq!(problem("OCRA-1:HOTP-SHA1-6:QH08", "1234567g"), Some(InputError::QuestionFormat));
-    assert_eq!(problem("OCRA-1:HOTP-SHA1-6:QA08", "a\nb"), Some(InputError::QuestionFormat));
+    assert!(!is_rejected("OCRA-1:HOTP-SHA1-6:QN08", "12345678"));
+    assert!(is_rejected("OCRA-1:HOTP-SHA1-6:QN08", "1234567x"));
+    assert!(is_rejected("OCRA-1:HOTP-SHA1-6:QH08", "1234567g"));
+    assert!(is_rejected("OCRA-1:HOTP-SHA1-6:QA08", "a\nb"));
     for text in ["QN64", "QH64", "QA64"] {
         let text = format!("OCRA-1:HOTP-SHA1-6:{text}");
-        assert_eq!(problem(&text, ""), Some(InputError::QuestionLength));
-        assert_eq!(problem(&text, &"1".repeat(257)), Some(InputError::QuestionLength));
+        assert!(is_rejected(&text, ""));
+        assert!(is_rejected(&text, &"1".repeat(257)));
     }
     let input = Input { question: "1234", session: &"s".repeat(65), ..Input::default() };
-    assert_eq!(
-        code(&suite("OCRA-1:HOTP-SHA1-6:QN08-S064"), b"key", &input).err(),
-        Some(InputError::SessionLength)
-    );
-    let accepts = |text: &str, question: &str| suite(text).accepts_challenge(question);
-    assert!(
-        accepts("OCRA-1:HOTP-SHA1-6:QN08", "12345678") && !accepts("OCRA-1:HOTP-SHA1-6:QN08", "123456789")
-    );
-    assert!(!accepts("OCRA-1:HOTP-SHA1-6:QN08", "") && !accepts("OCRA-1:HOTP-SHA1-6:QN08", "1234567a"));
+    assert_eq!(code(&suite("OCRA-1:HOTP-SHA1-6:QN08-S064"), b"key", &input), None);
 }
 
 #[test]

@@ -7,6 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::keys::{ServerKey, derive_public_key, x25519};
 use super::{MESSAGE_MAX, PhoneError, SMS_NUMBER_BYTES_MAX, URL_MAX, check_length, put_c_string};
+use crate::algo::hotp::truncate;
 use crate::secret::hmac_sha256;
 use crate::text::base64url;
 
@@ -105,10 +106,7 @@ impl QrChallenge<'_> {
 /// Derives the TAN that the phone displays for manual entry.
 #[must_use]
 pub fn tan(answer: &[u8; 32], digits: u32) -> String {
-    let [.., last] = answer;
-    let offset = usize::from(last & 15);
-    let word = answer.get(offset..).and_then(|rest| rest.first_chunk::<4>()).copied().unwrap_or_default();
-    let number = u64::from(u32::from_be_bytes(word) & 0x7fff_ffff);
+    let number = u64::from(truncate(answer));
     let width = usize::try_from(digits).unwrap_or(10).min(12);
     format!("{:0width$}", number % 10_u64.pow(digits.min(12)))
 }

@@ -39,7 +39,7 @@ impl Algorithm {
 
 #[derive(Clone, Debug)]
 pub(super) struct Key {
-    algorithm: Algorithm,
+    pub(super) algorithm: Algorithm,
     /// The x and y coordinates for ECDSA, the key and an empty slice for Ed25519, or the modulus and exponent for RSA.
     parts: [Vec<u8>; 2],
 }
@@ -60,11 +60,6 @@ impl Key {
         };
         let [Some(one), Some(other)] = parts else { return Err(WebauthnError::UnsupportedAlgorithm) };
         Ok(Self { algorithm, parts: [one, other] })
-    }
-
-    #[must_use]
-    pub(super) const fn algorithm(&self) -> Algorithm {
-        self.algorithm
     }
 
     #[must_use]

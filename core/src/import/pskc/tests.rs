@@ -185,7 +185,7 @@ fn a_key_without_parameters_defaults_to_six_digit_otps() {
 #[test]
 fn derived_and_mac_keys_match_vectors() {
     let hex = |text: &str| HEXLOWER_PERMISSIVE.decode(text.as_bytes()).unwrap();
-    let derived = pbkdf2::derive_sha1(b"qwerty", &hex("123eff3c4a72129c"), 1000, 16);
+    let derived = pbkdf2::derive(HashAlgorithm::Sha1, b"qwerty", &hex("123eff3c4a72129c"), 1000, 16);
     assert_eq!(HEXLOWER_PERMISSIVE.encode(&derived), "651e63cd57008476af1ff6422cd02e41");
     for (key, cipher, mac_key) in [
         (

@@ -6,7 +6,7 @@ use zeroize::Zeroizing;
 
 use super::{SEED_BYTES, build_url, callback, challenge_builder, challenge_data, signature};
 use crate::algo::ocra::Suite;
-use crate::algo::{pbkdf2, seed};
+use crate::algo::{HashAlgorithm, pbkdf2, seed};
 use crate::context::Context;
 use crate::decide::directory::user::{identify_user, tokens_of};
 use crate::decide::stored::transaction_id::fresh_id;
@@ -194,7 +194,7 @@ pub(super) fn activate(
 fn derive_key(secret: &[u8], activation: &[u8], nonce: &[u8; NONCE_BYTES]) -> Zeroizing<Vec<u8>> {
     let (head, salt) = nonce.split_at(NONCE_BYTES - SALT_BYTES);
     let password = Zeroizing::new([secret, activation, head].concat());
-    pbkdf2::derive_sha256(&password, salt, ITERATIONS, KEY_BYTES)
+    pbkdf2::derive(HashAlgorithm::Sha256, &password, salt, ITERATIONS, KEY_BYTES)
 }
 
 /// Decodes an activation code: base32 followed by a two-digit hex XOR checksum. Users type it by hand, so mix-ups

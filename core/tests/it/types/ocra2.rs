@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use tessera_core::algo::ocra::{Input, Suite, code};
-use tessera_core::algo::pbkdf2;
+use tessera_core::algo::{HashAlgorithm, pbkdf2};
 use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
 use tessera_core::decide::login::transaction::TransactionVerdict;
 use tessera_core::decide::login::validate::{Check, CheckSerial};
@@ -455,7 +455,7 @@ fn app_key(secret: &str, nonce: &str) -> Vec<u8> {
     let bytes = |hex: &str| data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap();
     let nonce = bytes(nonce);
     let password = [bytes(secret), b"1234567890".to_vec(), nonce[..56].to_vec()].concat();
-    pbkdf2::derive_sha256(&password, &nonce[56..], 10_000, 32).to_vec()
+    pbkdf2::derive(HashAlgorithm::Sha256, &password, &nonce[56..], 10_000, 32).to_vec()
 }
 
 const ACTIVATION_CODE: &str = "GEZDGNBVGY3TQOJQ01";
