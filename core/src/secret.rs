@@ -24,6 +24,7 @@ use sha2::Sha256;
 use subtle::ConstantTimeEq;
 use zeroize::Zeroizing;
 
+use crate::named_enum;
 use crate::text::deserializers;
 
 /// Name of the cluster secret that signs session tokens.
@@ -39,66 +40,46 @@ pub fn constant_time_eq(a: &[u8], b: &[u8]) -> bool {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct KeyId(pub u32);
 
-/// The purpose of a secret. It is part of the associated data, so a ciphertext cannot be reused elsewhere.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
-    /// A token's seed. The ciphertext is bound to the token's serial.
-    Seed,
-    /// A token's device PIN (mOTP, OCRA) or a reversibly stored OTP PIN; bound to the serial.
-    UserPin,
-    /// A secret parameter of a resolver; bound to `name/parameter`.
-    Resolver,
-    /// A secret system setting; bound to the setting's key.
-    Setting,
-    /// The details of a configuration change, bound to its version.
-    ConfigChange,
-    /// The password hash of a local administrator. The ciphertext is bound to the administrator's login name.
-    Administrator,
-    /// A cluster-wide secret, such as the session signing key; bound to its name.
-    Cluster,
-    /// A secret in a policy action. It is bound to the action's name, so it remains valid if the policy is renamed.
-    Policy,
-    /// The settings of a message provider, or its password; bound to its channel and name.
-    Provider,
-    /// An outbox message, bound to its id.
-    Message,
-    /// The secret shared with a RADIUS client, bound to the client's name.
-    RadiusClient,
-    /// A secret of an event sink; bound to `name/parameter`.
-    Sink,
-    /// A PIN hash that another server computed, bound to the serial.
-    ForeignPin,
-    /// A private key that signs ID tokens, bound to its ID.
-    SigningKey,
+named_enum! {
+    /// The purpose of a secret. It is part of the associated data, so a ciphertext cannot be reused elsewhere.
+    ///
+    /// Stored ciphertexts depend on these names.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Purpose {
+        /// A token's seed. The ciphertext is bound to the token's serial.
+        Seed = "seed",
+        /// A token's device PIN (mOTP, OCRA) or a reversibly stored OTP PIN; bound to the serial.
+        UserPin = "user-pin",
+        /// A secret parameter of a resolver; bound to `name/parameter`.
+        Resolver = "resolver",
+        /// A secret system setting; bound to the setting's key.
+        Setting = "setting",
+        /// The details of a configuration change, bound to its version.
+        ConfigChange = "config-change",
+        /// The password hash of a local administrator. The ciphertext is bound to the administrator's login name.
+        Administrator = "administrator",
+        /// A cluster-wide secret, such as the session signing key; bound to its name.
+        Cluster = "cluster",
+        /// A secret in a policy action. It is bound to the action's name, so it remains valid if the policy is renamed.
+        Policy = "policy",
+        /// The settings of a message provider, or its password; bound to its channel and name.
+        Provider = "provider",
+        /// An outbox message, bound to its id.
+        Message = "message",
+        /// The secret shared with a RADIUS client, bound to the client's name.
+        RadiusClient = "gateway",
+        /// A secret of an event sink; bound to `name/parameter`.
+        Sink = "sink",
+        /// A PIN hash that another server computed, bound to the serial.
+        ForeignPin = "foreign-pin",
+        /// A private key that signs ID tokens, bound to its ID.
+        SigningKey = "signing-key",
+    }
 }
 
 impl Purpose {
-    const fn label(self) -> &'static str {
-        match self {
-            Self::Seed => "seed",
-            Self::UserPin => "user-pin",
-            Self::Resolver => "resolver",
-            Self::Setting => "setting",
-            Self::ConfigChange => "config-change",
-            Self::Administrator => "administrator",
-            Self::Cluster => "cluster",
-            Self::Policy => "policy",
-            Self::Provider => "provider",
-            Self::Message => "message",
-            Self::RadiusClient => "gateway",
-            Self::Sink => "sink",
-            Self::ForeignPin => "foreign-pin",
-            Self::SigningKey => "signing-key",
-        }
-    }
-
     fn associated_data(self, identity: &str) -> Vec<u8> {
-        let label = self.label();
-        let mut bound = Vec::with_capacity(label.len() + 1 + identity.len());
-        bound.extend_from_slice(label.as_bytes());
-        bound.push(0);
-        bound.extend_from_slice(identity.as_bytes());
-        bound
+        [self.name().as_bytes(), b"\0", identity.as_bytes()].concat()
     }
 }
 

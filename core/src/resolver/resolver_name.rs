@@ -66,14 +66,8 @@ pub(crate) const KINDS: [(ResolverKind, &str, &str, &[&str]); 5] = [
 
 /// Returns the `type` used in the API and in configuration keys.
 #[must_use]
-pub const fn type_name(kind: ResolverKind) -> &'static str {
-    match kind {
-        ResolverKind::Passwd => "passwdresolver",
-        ResolverKind::Ldap => "ldapresolver",
-        ResolverKind::Sql => "sqlresolver",
-        ResolverKind::Scim => "scimresolver",
-        ResolverKind::Entra => "entraresolver",
-    }
+pub fn type_name(kind: ResolverKind) -> &'static str {
+    KINDS.iter().find(|known| known.0 == kind).map_or("", |known| known.1)
 }
 
 /// The inverse of [`type_name`].
@@ -120,10 +114,7 @@ pub fn is_local_admin_resolver(spec: &ResolverSpec) -> bool {
 pub fn resolver_id(resolver: &ResolverRef) -> String {
     let name = name_of(&resolver.spec);
     match resolver.definition.kind {
-        ResolverKind::Passwd => match resolver.definition.parameters.get(PASSWD_PARAMETER) {
-            Some(Parameter::Plain(file)) => file.to_string(),
-            Some(Parameter::Secret(_)) | None => String::new(),
-        },
+        ResolverKind::Passwd => plain_text(&resolver.definition, PASSWD_PARAMETER).to_owned(),
         ResolverKind::Ldap => format!("LDAPIdResolver.IdResolver.{name}"),
         ResolverKind::Sql => format!("SQLIdResolver.IdResolver.{name}"),
         ResolverKind::Scim => format!("SCIMIdResolver.IdResolver.{name}"),
@@ -138,8 +129,8 @@ pub fn resolver_id(resolver: &ResolverRef) -> String {
 pub fn is_active_directory(definition: &ResolverV1) -> bool {
     const AD_ATTRIBUTES: [&str; 3] = ["objectGUID", "sAMAccountName", "userPrincipalName"];
     let has_ad_attribute = |parameter: &str| {
-        let Some(Parameter::Plain(text)) = definition.parameters.get(parameter) else { return false };
-        let mut words = text.split(|letter: char| !letter.is_ascii_alphanumeric());
+        let mut words =
+            plain_text(definition, parameter).split(|letter: char| !letter.is_ascii_alphanumeric());
         words.any(|word| AD_ATTRIBUTES.iter().any(|attribute| attribute.eq_ignore_ascii_case(word)))
     };
     definition.kind == ResolverKind::Ldap

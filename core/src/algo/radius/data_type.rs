@@ -5,40 +5,28 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use ipnet::{Ipv4Net, Ipv6Net};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum DataType {
-    Text,
-    /// Raw bytes, written either as `0x` followed by hex digits or as plain text.
-    Octets,
-    Integer,
-    Integer16,
-    Integer64,
-    Ipv4Address,
-    Ipv4Prefix,
-    Ipv6Address,
-    Ipv6Prefix,
-    /// The lower half of an IPv6 address.
-    InterfaceId,
+use crate::named_enum;
+
+named_enum! {
+    /// The names are those of FreeRADIUS dictionaries.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(crate) enum DataType {
+        Text = "string",
+        /// Raw bytes, written either as `0x` followed by hex digits or as plain text.
+        Octets = "octets",
+        Integer = "integer",
+        Integer16 = "short",
+        Integer64 = "integer64",
+        Ipv4Address = "ipaddr",
+        Ipv4Prefix = "ipv4prefix",
+        Ipv6Address = "ipv6addr",
+        Ipv6Prefix = "ipv6prefix",
+        /// The lower half of an IPv6 address.
+        InterfaceId = "ifid",
+    }
 }
 
 impl DataType {
-    /// Looks up a type by the name that FreeRADIUS dictionaries use.
-    pub(super) fn find(name: &str) -> Option<Self> {
-        Some(match name {
-            "string" => Self::Text,
-            "octets" => Self::Octets,
-            "integer" => Self::Integer,
-            "short" => Self::Integer16,
-            "integer64" => Self::Integer64,
-            "ipaddr" => Self::Ipv4Address,
-            "ipv4prefix" => Self::Ipv4Prefix,
-            "ipv6addr" => Self::Ipv6Address,
-            "ipv6prefix" => Self::Ipv6Prefix,
-            "ifid" => Self::InterfaceId,
-            _ => return None,
-        })
-    }
-
     pub(crate) const fn is_string(self) -> bool {
         matches!(self, Self::Text | Self::Octets)
     }

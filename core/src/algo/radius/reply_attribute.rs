@@ -73,7 +73,7 @@ impl ReplyAttribute {
         {
             return Some(Self { tag, ..attribute });
         }
-        let data_type = DataType::find(suffix)?;
+        let data_type = DataType::named(suffix)?;
         let is_single = attribute.data_type.is_string() && !data_type.is_string();
         Some(Self {
             data_type,

@@ -8,12 +8,15 @@ use super::is_set;
 use super::provider::{OAUTH_PROXY, OAUTH_URL, PROXY_KEYS, fields, supported_fields};
 use super::{Role, by_role};
 use crate::message::provider_class::ProviderClass;
+use crate::named_enum;
 use crate::text::url::Url;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scheme {
-    Http,
-    Https,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Scheme {
+        Http = "http",
+        Https = "https",
+    }
 }
 
 impl Scheme {
@@ -22,13 +25,6 @@ impl Scheme {
     pub fn of(url: &str) -> Self {
         let is_http = url.trim().split_once(':').is_some_and(|(name, _)| name.eq_ignore_ascii_case("http"));
         if is_http { Self::Http } else { Self::Https }
-    }
-
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Http => "http",
-            Self::Https => "https",
-        }
     }
 }
 
