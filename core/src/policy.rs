@@ -20,7 +20,6 @@ mod identity;
 pub mod import_export;
 pub(crate) mod masking;
 pub mod nondefault_otp_parameters;
-mod password_checks;
 pub mod query;
 pub mod radius_reply;
 pub mod role;

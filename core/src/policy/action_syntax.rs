@@ -42,15 +42,10 @@ impl ActionMap {
     pub fn parse(text: &str) -> Result<Self, Text> {
         let mut items = Self::default();
         for (key, written) in parse_items(text)? {
-            match items.0.get(&key) {
-                Some(earlier) if *earlier != written => {
-                    return Err(text!(error_name_appears_twice_with, name = key));
-                }
-                Some(_) => {}
-                None => {
-                    items.0.insert(key, written);
-                }
+            if items.0.get(&key).is_some_and(|earlier| *earlier != written) {
+                return Err(text!(error_name_appears_twice_with, name = key));
             }
+            items.0.insert(key, written);
         }
         Ok(items)
     }

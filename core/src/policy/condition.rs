@@ -20,7 +20,7 @@ pub enum Specificity {
     NasIdentifier,
 }
 
-/// Strips a leading `-` or `!` and returns whether there was one. No space may follow the sign.
+/// Strips a leading `-` or `!` and returns whether there was one. A space after it is kept.
 pub(crate) fn split_negation(entry: &str) -> (bool, &str) {
     match entry.strip_prefix(['-', '!']) {
         Some(rest) => (true, rest),

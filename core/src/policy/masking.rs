@@ -62,7 +62,7 @@ pub(crate) fn unmask_actions(
 }
 
 fn restore<'a>(key: &str, value: &str, policies: impl Iterator<Item = &'a Arc<Policy>>) -> Option<String> {
-    let text = |policy: &'a Arc<Policy>| match policy.parsed_actions().ok()?.get(key)? {
+    let text = |policy: &'a Arc<Policy>| match policy.raw_value(key)? {
         RawValue::Text(text) => Some(&**text),
         RawValue::On | RawValue::Off => None,
     };

@@ -222,7 +222,7 @@ impl PolicySet {
         let selected = self.select(&lookup, subject, directory)?;
         let added = priority::added_list(&selected, &lookup);
         for found in selected {
-            let Some(raw) = found.policy.items.as_ref().ok().and_then(|items| items.get(name)) else {
+            let Some(raw) = found.policy.raw_value(name) else {
                 continue;
             };
             let raw = added.as_ref().unwrap_or(raw);
@@ -255,8 +255,7 @@ impl PolicySet {
         priority::take_outranked(&mut ranked, &strict);
         let (mut values, mut seen) = (Vec::new(), Vec::new());
         for found in winners(ranked, &strict).into_iter().chain(winners(all, &lazy)) {
-            let Some(raw) = found.policy.parsed_actions().ok().and_then(|items| items.get(action.name))
-            else {
+            let Some(raw) = found.policy.raw_value(action.name) else {
                 continue;
             };
             // The second list repeats the first, and some values are costly to parse.
@@ -354,7 +353,7 @@ impl Policy {
 
     /// Returns true if the policy sets an action to false, and that is a prohibition.
     pub(crate) fn prohibits(&self, action: &str) -> bool {
-        self.items.as_ref().is_ok_and(|items| items.get(action).is_some_and(RawValue::is_false))
+        self.raw_value(action).is_some_and(RawValue::is_false)
             && self.scope.is_some_and(|scope| is_admission(scope, action))
     }
 
@@ -412,7 +411,7 @@ impl Policy {
 
     /// Returns true if the policy's value of an action can only make a login harder.
     fn restricts(&self, scope: Scope, action: &str) -> bool {
-        let Some(raw) = self.items.as_ref().ok().and_then(|items| items.get(action)) else { return false };
+        let Some(raw) = self.raw_value(action) else { return false };
         let is_waiver = match action == OTPPIN.name {
             true => matches!(OtpPinMode::read(raw), Some(OtpPinMode::OnlyOtp | OtpPinMode::IgnorePin)),
             false => raw.is_false(),

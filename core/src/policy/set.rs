@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use tessera_texts::{Text, text};
 
-use super::action_syntax::ActionMap;
-use super::catalogue::authentication::FORWARD_TIMEOUT;
+use super::action_syntax::{ActionMap, RawValue};
+use super::catalogue::authentication::{FORWARD_TIMEOUT, OTPPIN, PASSTHRU};
 use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
+use super::catalogue::enrollment::{AUTOASSIGNMENT, AUTOENROLLMENT};
 use super::catalogue::{self, Action};
 use super::condition::client::ClientCondition;
 use super::condition::realm::RealmCondition;
@@ -17,7 +18,7 @@ use super::condition::user::UserCondition;
 use super::radius_reply::RadiusReply;
 use super::role::{Assignment, Holder, PERMISSION_SCOPES, Role};
 use super::scope::Scope;
-use super::value::ActionValue;
+use super::value::{ActionValue, OtpPinMode};
 use crate::algo::radius::nas_identifier::NasKey;
 use crate::record::{BoundAccount, PolicyV1, RoleBindingsV1};
 use crate::user::PolicyName;
@@ -170,23 +171,24 @@ impl Policy {
     }
 
     pub fn errors(&self) -> impl Iterator<Item = &ColumnError> {
-        let errors = [
-            self.items.as_ref().err(),
-            self.user.as_ref().err(),
-            self.client.as_ref().err(),
-            self.time.as_ref().err(),
-        ];
-        errors.into_iter().flatten()
+        let Self { items, user, client, time, .. } = self;
+        [items.as_ref().err(), user.as_ref().err(), client.as_ref().err(), time.as_ref().err()]
+            .into_iter()
+            .flatten()
     }
 
     pub fn parsed_actions(&self) -> Result<&ActionMap, &ColumnError> {
         self.items.as_ref()
     }
 
+    /// Returns an action's value as it is written, ignoring the wildcard action.
+    pub(super) fn raw_value(&self, name: &str) -> Option<&RawValue> {
+        self.items.as_ref().ok()?.get(name)
+    }
+
     /// Returns the value that this policy gives an action by name, ignoring the wildcard action.
     pub(crate) fn explicit_value<T: ActionValue>(&self, action: &Action<T>) -> Option<T> {
-        let items = self.parsed_actions().ok().filter(|_| self.scope == Some(action.scope))?;
-        T::read(items.get(action.name)?)
+        T::read(self.raw_value(action.name).filter(|_| self.scope == Some(action.scope))?)
     }
 
     pub fn user(&self) -> Result<&UserCondition, &ColumnError> {
@@ -203,7 +205,7 @@ impl Policy {
     }
 
     fn radius_reply(&self) -> Option<RadiusReply> {
-        RadiusReply::read(self.parsed_actions().ok()?.get(RADIUS_REPLY.name)?)
+        RadiusReply::read(self.raw_value(RADIUS_REPLY.name)?)
     }
 }
 
@@ -231,14 +233,8 @@ struct ScopeIndex {
 
 impl ScopeIndex {
     fn new(active: Vec<Arc<Policy>>) -> Self {
-        let mut by_action: BTreeMap<Box<str>, Vec<Arc<Policy>>> = BTreeMap::new();
-        for items in active.iter().filter_map(|policy| policy.items.as_ref().ok()) {
-            for (key, _) in items.iter() {
-                if !by_action.contains_key(key) {
-                    by_action.insert(key.into(), Vec::new());
-                }
-            }
-        }
+        let keys = active.iter().flat_map(|policy| &policy.items).flat_map(ActionMap::iter);
+        let by_action = keys.map(|(key, _)| (key.into(), Vec::new())).collect();
         let mut index = Self { active, by_action, any: Vec::new() };
         for policy in &index.active {
             match &policy.items {
@@ -386,6 +382,17 @@ impl PolicySet {
     #[must_use]
     pub fn may_set(&self, scope: Scope, action: &str) -> bool {
         !self.candidates(scope, Some(action)).is_empty()
+    }
+
+    /// Returns true if `/validate` or RADIUS logins may check resolver passwords. Such checks are slow, so the response
+    /// time can reveal that a user exists.
+    #[must_use]
+    pub fn checks_passwords(&self) -> bool {
+        let mut pin_policies = self.candidates(OTPPIN.scope, Some(OTPPIN.name)).iter();
+        pin_policies.any(|policy| policy.explicit_value(&OTPPIN) == Some(OtpPinMode::Password))
+            || self.may_set(Scope::Authentication, PASSTHRU.name)
+            || self.may_set(Scope::Enrollment, AUTOASSIGNMENT.name)
+            || self.may_set(Scope::Enrollment, AUTOENROLLMENT.name)
     }
 
     /// Returns the longest `forward_timeout` that any login can have.

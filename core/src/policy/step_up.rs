@@ -38,7 +38,7 @@ pub fn password_policy(policy: &Policy, all: &[&Policy]) -> Option<(String, Poli
         let is_unconditional = [&other.fields.client, &other.fields.time]
             .iter()
             .all(|text| text.chars().all(|c| "* ;".contains(c)));
-        let names_action = other.parsed_actions().is_ok_and(|items| items.get(MFA_LOGIN.name).is_some());
+        let names_action = other.raw_value(MFA_LOGIN.name).is_some();
         // Of several policies with the same conditions, the first gets the addition.
         (is_unconditional && grants(other, |name| name == MFA_LOGIN.name))
             || (has_same_conditions(policy, other)

@@ -7,7 +7,7 @@ mod normalize;
 
 use tessera_texts::{Text, text};
 
-use super::entries;
+use super::{entries, split_negation};
 use crate::time::time_zone::WallTime;
 
 pub use normalize::{never_matches_warning, normalize};
@@ -78,10 +78,7 @@ impl Entry {
             return Ok(Self::Always);
         }
         // Unlike in the other policy columns, a space may follow the negation prefix (`-` or `!`).
-        let (negated, window) = match text.strip_prefix(['-', '!']) {
-            Some(rest) => (true, rest),
-            None => (false, text),
-        };
+        let (negated, window) = split_negation(text);
         let fields: Vec<Field> = window
             .split_whitespace()
             .map(|field| Field::parse(field).ok_or_else(|| invalid_field(field)))

@@ -50,7 +50,7 @@ impl PolicySet {
         }
         let selected = self.select(&lookup, &subject, directory)?;
         Ok(selected.iter().map(|found| found.policy).find(|policy| policy.supplies(action)).map(|policy| {
-            let written = policy.items.as_ref().ok().and_then(|items| items.get(action));
+            let written = policy.raw_value(action);
             (policy, added_list(&selected, &lookup).or_else(|| written.cloned()).unwrap_or(RawValue::On))
         }))
     }

@@ -39,7 +39,7 @@ pub(super) fn adding_separator(matches: &[Match<'_>], lookup: &Lookup<'_>) -> Op
 /// Returns the combined list of the selected policies, if their lists add up.
 pub(super) fn added_list(selected: &[Match<'_>], lookup: &Lookup<'_>) -> Option<RawValue> {
     let separator = adding_separator(selected, lookup)?;
-    let list = |found: &Match<'_>| Box::<str>::read(found.policy.items.as_ref().ok()?.get(lookup.action?)?);
+    let list = |found: &Match<'_>| Box::<str>::read(found.policy.raw_value(lookup.action?)?);
     let lists: Vec<Box<str>> = selected.iter().filter_map(list).collect();
     (!lists.is_empty()).then(|| RawValue::Text(lists.join(separator).into()))
 }

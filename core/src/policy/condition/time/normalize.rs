@@ -10,6 +10,7 @@ use tessera_texts::{Text, text};
 
 use super::super::entries;
 use super::{Entry, Field, invalid_field, number};
+use crate::policy::condition::split_negation;
 
 /// A field's name and valid range.
 struct FieldSpec {
@@ -74,17 +75,14 @@ pub fn never_matches_warning(stored: &str) -> Option<String> {
 /// Returns `None` if the window needs no change.
 fn expand_window(entry: &str) -> Result<Option<String>, Text> {
     let Entry::Window { .. } = Entry::parse(entry)? else { return Ok(None) };
-    let (sign, fields) = match entry.strip_prefix(['-', '!']) {
-        Some(rest) => ("-", rest),
-        None => ("", entry),
-    };
+    let (negated, fields) = split_negation(entry);
     let texts: Vec<&str> = fields.split_whitespace().collect();
     let mut stored = Vec::new();
     for (position, (unit, text)) in FIELD_SPECS.iter().zip(&texts).enumerate() {
         stored.push(expand_field(position, unit, text)?);
     }
     let is_changed = stored.iter().zip(&texts).any(|(stored, text)| stored != text);
-    let stored = format!("{sign}{}", stored.join(" "));
+    let stored = format!("{}{}", if negated { "-" } else { "" }, stored.join(" "));
     if !is_satisfiable(&stored)? {
         return Err(text!(error_text_never_matches_no, text = entry));
     }
