@@ -79,6 +79,10 @@ pub enum SerialCollision {
 }
 
 impl Row {
+    const fn new(line_number: usize, token: Device) -> Self {
+        Self { line_number, token, counter: None, identity: None }
+    }
+
     #[must_use]
     pub fn serial(&self) -> &str {
         &self.token.serial
@@ -100,7 +104,8 @@ pub struct ParsedTokens {
     /// Tokens that failed to parse. They do not affect the others.
     pub failures: Vec<ImportError>,
     pub notes: notes::ImportNotes,
-    duplicate_rule: duplicates::DuplicateRule,
+    /// Whether a later row replaces an earlier one, as in Yubico's chronological logs.
+    last_slot_wins: bool,
     /// The number of rows after duplicates were last removed.
     distinct_rows: usize,
     invalid_seeds: usize,

@@ -24,7 +24,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             }
             Some((serial, secret)) if !serial.is_empty() && !secret.is_empty() => {
                 let token = Device::new("dpw", serial, secret);
-                parsed.add(Row { line_number, token, counter: None, identity: None })?;
+                parsed.add(Row::new(line_number, token))?;
             }
             _ => parsed.skip(line_number, "expected a serial and a secret, separated by a space"),
         }

@@ -37,16 +37,13 @@ pub fn parse(text: &str, mut model: TokenModel, options: &TableOptions) -> Resul
     } else if !table.layout.header_of(third).is_empty() {
         model.is_time_based.get_or_insert(table.layout.has(STEP));
     }
-    let mut parsed = ParsedTokens::with_capacity_for(text);
-    let notes = table.read(|row| {
+    let mut parsed = table.read_tokens(text, |row, parsed| {
         if row.get(SERIAL).is_empty() || row.get(KEY).is_empty() {
             parsed.skip(row.line, ImportProblem::NoSerialOrSeed);
-            return Ok(());
+            return Ok(None);
         }
-        let token = parse_row(row.line, [SERIAL, KEY, third].map(|field| row.get(field)), model);
-        parsed.add_result(token.map_err(|problem| ImportError::new(row.line, problem)))
+        parse_row(row.line, [SERIAL, KEY, third].map(|field| row.get(field)), model).map(Some)
     })?;
-    parsed.notes.ignored = notes.ignored;
     let is_time_based = model.is_time_based.map_or_else(|| has_time_steps(&parsed.rows), Ok)?;
     for row in parsed.rows.iter_mut().filter(|_| is_time_based) {
         row.token.token_type = "totp".into();
@@ -81,18 +78,9 @@ fn parse_yubikeys(
     length: Option<u32>,
     options: &TableOptions,
 ) -> Result<ParsedTokens, ImportError> {
-    let mut parsed = ParsedTokens::with_capacity_for(text);
-    let notes = Table::open(text, &YUBIKEY_SCHEMA, options)?.read(|row| {
-        let token = parse_yubikey(YUBIKEY_FIELDS.map(|field| row.get(field)), length);
-        let token = token.map_err(|problem| ImportError::new(row.line, problem));
-        parsed.add_result(token.map(|token| Row {
-            line_number: row.line,
-            token,
-            counter: None,
-            identity: None,
-        }))
+    let mut parsed = Table::open(text, &YUBIKEY_SCHEMA, options)?.read_tokens(text, |row, _| {
+        Ok(Some(Row::new(row.line, parse_yubikey(YUBIKEY_FIELDS.map(|field| row.get(field)), length)?)))
     })?;
-    parsed.notes.ignored = notes.ignored;
     // The token learns it from the first OTP.
     parsed.notes.ignore("private ID");
     parsed.notes.warnings.extend(length.is_none().then_some(ImportWarning::AssumedPublicIdLength));

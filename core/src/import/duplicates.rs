@@ -4,18 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{ImportError, ImportProblem, ParsedTokens, Row, SerialCollision};
 
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) enum DuplicateRule {
-    #[default]
-    FirstSerialWins,
-    /// Yubico's logs are chronological.
-    LastSlotWins,
-}
-
 pub(super) fn remove(parsed: &mut ParsedTokens) {
-    match parsed.duplicate_rule {
-        DuplicateRule::FirstSerialWins => drop_duplicate_serials(parsed),
-        DuplicateRule::LastSlotWins => drop_overwritten_slots(parsed),
+    if parsed.last_slot_wins {
+        drop_overwritten_slots(parsed);
+    } else {
+        drop_duplicate_serials(parsed);
     }
     parsed.distinct_rows = parsed.rows.len();
 }

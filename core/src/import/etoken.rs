@@ -148,7 +148,7 @@ impl Block {
         let Device { token_type, serial, seed, .. } = Device::new(kind, &serial, &key);
         let time_step = rest.time_step.or(Some(30));
         let row = Device { token_type, serial, seed, time_step, ..rest };
-        Ok(Row { line_number, token: row, counter: None, identity: None })
+        Ok(Row::new(line_number, row))
     }
 }
 

@@ -54,7 +54,7 @@ pub fn parse(text: &str, owner: &str) -> Result<ParsedTokens, ImportError> {
             hashlib: None,
             ..Device::for_account("tan", owner, &seed)
         };
-        parsed.add(Row { line_number, token, counter: None, identity: None })?;
+        parsed.add(Row::new(line_number, token))?;
     }
     Ok(parsed)
 }

@@ -34,8 +34,7 @@ pub fn parse(text: &str, options: &TableOptions) -> Result<ParsedTokens, ImportE
     let is_by_position = table.layout.header.is_empty() && !options.columns.has_fields();
     let dialect =
         Dialect { is_entra, is_base32, is_by_position, is_linotp: options.is_linotp && is_by_position };
-    let mut parsed = ParsedTokens::with_capacity_for(text);
-    let notes = table.read(|row| {
+    table.read_tokens(text, |row, parsed| {
         let kind = token_type(row, dialect);
         if row.get(KEY).is_empty() {
             parsed.skip(row.line, ImportProblem::NoKey);
@@ -44,13 +43,10 @@ pub fn parse(text: &str, options: &TableOptions) -> Result<ParsedTokens, ImportE
         } else if kind == Ok("ocra2") && row.get(DIGITS).is_empty() {
             parsed.skip(row.line, "the OCRA suite is missing from the fourth column");
         } else {
-            let token = parse_token(row, kind, dialect);
-            parsed.add_result(token.map_err(|problem| ImportError::new(row.line, problem)))?;
+            return parse_token(row, kind, dialect).map(Some);
         }
-        Ok(())
-    })?;
-    parsed.notes.ignored = notes.ignored;
-    Ok(parsed)
+        Ok(None)
+    })
 }
 
 #[derive(Clone, Copy)]

@@ -13,23 +13,14 @@ const FIELDS: [Field; 6] = [USER, SERIAL, KEY, TYPE, DIGITS, STEP];
 const SCHEMA: Schema = Schema { fields: &FIELDS, order: &FIELDS, ..oath_csv::SCHEMA };
 
 pub fn parse(text: &str, options: &TableOptions) -> Result<ParsedTokens, ImportError> {
-    let mut parsed = ParsedTokens::with_capacity_for(text);
-    parsed.notes.warnings.insert(ImportWarning::NoCountersOrHashes);
-    let notes = Table::open(text, &SCHEMA, options)?.read(|row| {
+    let mut parsed = Table::open(text, &SCHEMA, options)?.read_tokens(text, |row, parsed| {
         if row.get(SERIAL).is_empty() || row.get(KEY).is_empty() {
             parsed.skip(row.line, ImportProblem::NoSerialOrSeed);
-            return Ok(());
+            return Ok(None);
         }
-        let token = parse_token(FIELDS.map(|field| row.get(field)));
-        let token = token.map_err(|problem| ImportError::new(row.line, problem));
-        parsed.add_result(token.map(|token| Row {
-            line_number: row.line,
-            token,
-            counter: None,
-            identity: None,
-        }))
+        Ok(Some(Row::new(row.line, parse_token(FIELDS.map(|field| row.get(field)))?)))
     })?;
-    parsed.notes.ignored = notes.ignored;
+    parsed.notes.warnings.insert(ImportWarning::NoCountersOrHashes);
     Ok(parsed)
 }
 

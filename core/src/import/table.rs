@@ -11,7 +11,7 @@ use self::rows::{Line, Rows};
 use super::columns::{ColumnMapping, Field, column_label};
 use super::normalize::column_name;
 use super::notes::ImportNotes;
-use super::{ImportError, ImportProblem, numbered_lines};
+use super::{ImportError, ImportProblem, ParsedTokens, Row, numbered_lines};
 
 /// The columns of files for Microsoft Entra that say nothing about a token's OTPs or state.
 const DESCRIPTIVE_HEADERS: [&str; 2] = ["manufacturer", "model"];
@@ -191,6 +191,21 @@ impl<'t> Table<'t> {
             rows.ambiguous_comment_width = width.map(|(_, width)| width);
         }
         Ok(Self { layout, schema, rows, width })
+    }
+
+    /// Like [`Self::read`], for a file of tokens. `parse` returns `None` for a row that it has skipped.
+    pub(super) fn read_tokens(
+        self,
+        text: &str,
+        mut parse: impl FnMut(&Record<'_>, &mut ParsedTokens) -> Result<Option<Row>, ImportProblem>,
+    ) -> Result<ParsedTokens, ImportError> {
+        let mut parsed = ParsedTokens::with_capacity_for(text);
+        let notes = self.read(|record| {
+            let row = parse(record, &mut parsed).map_err(|problem| ImportError::new(record.line, problem));
+            row.transpose().map_or(Ok(()), |row| parsed.add_result(row))
+        })?;
+        parsed.notes.ignored = notes.ignored;
+        Ok(parsed)
     }
 
     /// Visits the records. Returns the dismissed columns that have values.

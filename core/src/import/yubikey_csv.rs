@@ -1,6 +1,5 @@
 //! Parser for the two CSV formats that Yubico's tools produce.
 
-use super::duplicates::DuplicateRule;
 use super::normalize::column_name;
 use super::table::TableOptions;
 use super::table::rows::{Line, Rows};
@@ -14,7 +13,7 @@ const IGNORED_LOG_COLUMNS: &str = "date, private ID, access codes, initial count
 /// Parses a file. Keys without a public ID get a random serial number.
 pub fn parse(text: &str, options: &TableOptions, random: &mut Random) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
-    parsed.duplicate_rule = DuplicateRule::LastSlotWins;
+    parsed.last_slot_wins = true;
     for row in Rows::open(text, options)? {
         let Line { number: line_number, cells, .. } = row?;
         let columns: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
@@ -70,7 +69,7 @@ fn parse_yubico_row(
         "0" => {
             let mut row = Device::new("hmac", &format!("UBOM{serial}_X"), key);
             row.otplen = Some(6);
-            parsed.add(Row { line_number, token: row, counter: None, identity: None })?;
+            parsed.add(Row::new(line_number, row))?;
         }
         _ => parsed.add(aes_row(line_number, &format!("UBAM{serial}_X"), public_id, key))?,
     }
@@ -82,7 +81,7 @@ fn aes_row(line_number: usize, serial: &str, public_id: &str, key: &str) -> Row 
     let mut row = Device::new("yubikey", serial, key);
     row.otplen = u32::try_from(public_id.chars().count()).ok().map(|length| length.saturating_add(32));
     row.description = Some(public_id.to_owned().into());
-    Row { line_number, token: row, counter: None, identity: None }
+    Row::new(line_number, row)
 }
 
 /// Builds a YubiKey's identity. Returns `None` for keys that send no public ID.
