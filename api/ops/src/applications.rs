@@ -7,7 +7,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::filled;
 use tessera_core::decide::login::radius;
-use tessera_core::decide::system::applications::{EVERYONE, TestApplication};
+use tessera_core::decide::system::applications::EVERYONE;
 use tessera_core::policy::condition::user_list::escape_group;
 use tessera_core::record::{ApplicationV1, GroupV1};
 use tessera_core::user::ApplicationName;
@@ -46,9 +46,11 @@ pub fn group_reference(record: &ApplicationV1, group: &GroupV1) -> String {
 }
 
 /// Runs a real login.
-pub async fn run_test(call: &Call, request: proto::TestApplication) -> Result<proto::RadiusTrial, Failure> {
-    let proto::TestLogin { user, pass, state } = request.login;
-    let request = TestApplication { name: request.name, user, pass, state: filled(state) };
+pub async fn run_test(
+    call: &Call,
+    mut request: proto::TestApplication,
+) -> Result<proto::RadiusTrial, Failure> {
+    request.login.state = filled(request.login.state);
     let configuration = call.shared.node.configuration();
     let application = configuration.application(&ApplicationName::from(request.name.as_str()));
     let is_radius = application.is_some_and(|one| one.record.is_radius());

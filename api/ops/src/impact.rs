@@ -5,7 +5,7 @@ pub mod wording;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::context::Request;
-use tessera_core::decide::config::{ChangeOptions, ChangeReport, RollbackConfig};
+use tessera_core::decide::config::{ChangeOptions, ConfigReport, RollbackConfig};
 use tessera_core::decide::impact::{Draft, DraftChange, Effect, EvaluateImpact, Impact, Omission, Service};
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
 use tessera_core::decision::Refusal;
@@ -56,7 +56,7 @@ pub async fn check_factors<R: Request>(
 pub async fn of_rollback(
     call: &Call,
     mut request: RollbackConfig,
-    changes: &ChangeReport,
+    changes: &ConfigReport,
 ) -> Result<Option<Impact>, Failure> {
     if !request.options.dry_run || changes.items.is_empty() {
         return Ok(None);

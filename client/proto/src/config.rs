@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::operation::{Route, operation};
 
 /// Lists changes to the configuration.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, Args)]
 pub struct GetConfigHistory {
     /// Show only changes to items whose path contains this text, such as `policies.vpn`.
     pub item: Option<String>,
@@ -258,7 +258,7 @@ pub struct PoliciesPreview {
 }
 
 /// The state of self-enrollment.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 pub struct SelfEnrollment {
     /// Whether self-enrollment is enabled.
     pub enabled: bool,

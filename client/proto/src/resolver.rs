@@ -73,7 +73,7 @@ pub struct GroupList {
 }
 
 /// What replacing a resolver has changed, and what it could not carry over.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 pub struct ResolverReplacement {
     /// If true, nothing was changed.
     pub dry_run: bool,

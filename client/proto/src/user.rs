@@ -215,7 +215,7 @@ pub struct UserBlock {
 }
 
 /// The sessions and links that were revoked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 pub struct EndedSessions {
     /// The number of portal and `/userservice` sessions that were ended.
     pub sessions: u32,

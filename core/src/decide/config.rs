@@ -25,8 +25,10 @@ mod transaction;
 mod words;
 mod write;
 
-pub use diff::{FieldDiff, ItemDiff, Operation};
-pub use file::{ApplyConfig, ExportConfig, ExportShortConfig};
-pub use queries::{ChangeSummary, ConfigDiff, DiffConfig, HistoryPage, ListConfigHistory};
+pub use diff::Operation;
+pub use file::ApplyConfig;
+pub use queries::{ChangeSummary, ConfigDiff, HistoryPage};
 pub use rollback::{RollbackConfig, RollbackTarget};
-pub use transaction::{ChangeOptions, ChangeReport};
+pub use tessera_proto::{
+    ChangeOptions, ConfigItemDiff, ConfigReport, DiffConfig, ExportConfig, GetConfigHistory,
+};

@@ -16,7 +16,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::cluster::bootstrap::Bootstrap;
 use tessera_core::decide::config::{
-    ApplyConfig, ChangeOptions, ChangeReport, ExportConfig, HistoryPage, ItemDiff, ListConfigHistory,
+    ApplyConfig, ChangeOptions, ConfigItemDiff, ConfigReport, ExportConfig, GetConfigHistory, HistoryPage,
     RollbackConfig, RollbackTarget,
 };
 use tessera_core::decide::directory::user::UserParams;
@@ -116,20 +116,20 @@ fn pruning(document: &Value) -> ApplyConfig {
     ApplyConfig { prune: true, ..request(document) }
 }
 
-fn apply(state: &mut TestState, document: &Value) -> Result<ChangeReport, Refusal> {
+fn apply(state: &mut TestState, document: &Value) -> Result<ConfigReport, Refusal> {
     state.run(&request(document))
 }
 
 fn export(state: &mut TestState) -> Value {
-    state.run(&ExportConfig).unwrap()
+    state.run(&ExportConfig { short: false }).unwrap()
 }
 
-fn roll_back(state: &mut TestState, target: RollbackTarget) -> Result<ChangeReport, Refusal> {
+fn roll_back(state: &mut TestState, target: RollbackTarget) -> Result<ConfigReport, Refusal> {
     state.run(&RollbackConfig { target, options: ChangeOptions::default() })
 }
 
 fn history(state: &mut TestState) -> HistoryPage {
-    state.run(&ListConfigHistory { limit: usize::MAX, ..ListConfigHistory::default() }).unwrap()
+    state.run(&GetConfigHistory { limit: Some(usize::MAX), ..GetConfigHistory::default() }).unwrap()
 }
 
 fn set(state: &mut TestState, key: &str, value: &str) {
@@ -163,7 +163,7 @@ fn stored_secrets(state: &TestState) -> Vec<String> {
     secrets
 }
 
-fn lines(items: &[ItemDiff]) -> Vec<String> {
+fn lines(items: &[ConfigItemDiff]) -> Vec<String> {
     let text = |value: &Option<String>| value.clone().unwrap_or_else(|| "-".to_owned());
     let fields = items.iter().flat_map(|item| item.fields.iter().map(move |field| (&item.item, field)));
     fields
@@ -185,7 +185,7 @@ fn assert_rejected(state: &mut TestState, mut request: ApplyConfig, expected: &s
 }
 
 #[track_caller]
-fn assert_fails(result: Result<ChangeReport, Refusal>, expected: &str) {
+fn assert_fails(result: Result<ConfigReport, Refusal>, expected: &str) {
     let message = result.expect_err(expected).to_string();
     assert!(message.contains(expected) && !message.contains("hush"), "expected '{expected}': {message}");
 }
@@ -193,10 +193,10 @@ fn assert_fails(result: Result<ChangeReport, Refusal>, expected: &str) {
 #[test]
 fn a_declared_key_keeps_its_role_when_it_prunes_with_a_file_that_has_roles() {
     use tessera_core::decide::admins::api_key::{DeclareApiKey, VerifiedApiKey};
-    use tessera_core::decide::admins::roles::{HolderParams, RoleParams, SetRole};
+    use tessera_core::decide::admins::roles::{RoleHolder, RoleParams, SetRole};
 
     let mut state = cluster();
-    let holder = HolderParams { username: Some("admin".into()), ..HolderParams::default() };
+    let holder = RoleHolder { username: Some("admin".into()), ..RoleHolder::default() };
     state.run(&SetRole { holder, role: RoleParams { name: Some("owner".into()), realms: None } }).unwrap();
     let file = json!({ "policies": export(&mut state)["policies"] });
     let key = format!("tsk.jobs.{}", "a".repeat(32));

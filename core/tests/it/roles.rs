@@ -143,17 +143,14 @@ fn existing_administrators_keep_their_permissions() {
 fn api_keys_get_the_role_that_their_scopes_need() {
     let mut state = cluster();
     let create = |state: &mut TestState, name: &str, scope: &str| {
-        state
-            .run(&CreateApiKey { name: Some(name.into()), scopes: vec![scope.into()], lifetime: None })
-            .unwrap()
-            .key
+        state.run(&CreateApiKey { name: name.into(), scope: vec![scope.into()], lifetime: None }).unwrap().key
     };
     let old = create(&mut state, "old.key", "system");
     add(&mut state, "helen", role("helpdesk", "*")).unwrap();
     for (name, scope) in [("new", "admin"), ("nightly", "backup"), ("revoked", "system")] {
         create(&mut state, name, scope);
     }
-    state.run(&RevokeApiKey { name: Some("revoked".into()) }).unwrap();
+    state.run(&RevokeApiKey { name: "revoked".into() }).unwrap();
 
     state.caller.administrator =
         Some(VerifiedApiKey::verify(&state, old.expose(), state.now).unwrap().administrator);
@@ -248,7 +245,10 @@ fn the_last_local_owner_stays() {
     add(&mut state, "helen", role("helpdesk", "*")).unwrap();
     let remove_admin = RemoveAdmin { login: Some("admin".into()) };
     assert_fails(state.run(&remove_admin), "last local Owner");
-    assert_fails(state.run(&RemoveRole((&Holder::Local("admin".into())).into())), "last local Owner");
+    assert_fails(
+        state.run(&RemoveRole { holder: (&Holder::Local("admin".into())).into() }),
+        "last local Owner",
+    );
     for policy in
         Configuration::load(&state).policies.iter().filter(|policy| policy.scope != Some(Scope::Admin))
     {
@@ -407,8 +407,8 @@ fn a_policy_change_does_not_make_a_whole_directory_administrators() {
         assert_fails(state.run(&policy("audit", "view", users)), "every user of resolver staff");
     }
     // Without the last role, the scopes that it closed would be open to the directory.
-    state.run(&RemoveRole((&group(GROUP)).into())).unwrap();
-    let remove_last = RemoveRole((&Holder::Local("admin".into())).into());
+    state.run(&RemoveRole { holder: (&group(GROUP)).into() }).unwrap();
+    let remove_last = RemoveRole { holder: (&Holder::Local("admin".into())).into() };
     assert_fails(state.run(&remove_last), "every user of resolver staff");
     assert_eq!(sign_in(&mut state, "bob", "bob-password"), None);
 

@@ -1,6 +1,6 @@
 //! The self-enrollment switch, tried by someone who knows only a password.
 
-use tessera_core::decide::admins::roles::{HolderParams, RoleParams, SetRole};
+use tessera_core::decide::admins::roles::{RoleHolder, RoleParams, SetRole};
 use tessera_core::decide::cluster::bootstrap::Bootstrap;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::selfservice::account::ShowAccount;
@@ -34,11 +34,8 @@ fn cluster() -> TestState {
     state.run(&Init { serial: Some("A".into()), user: UserParams::login("alice"), ..totp() }).unwrap();
     state.add_user("staff", "ines", "u8");
     state.directory.last_mut().unwrap().set_groups(&["cn=it"]);
-    let holder = HolderParams {
-        resolver: Some("staff".into()),
-        group: Some("cn=it".into()),
-        ..HolderParams::default()
-    };
+    let holder =
+        RoleHolder { resolver: Some("staff".into()), group: Some("cn=it".into()), ..RoleHolder::default() };
     state.run(&SetRole { holder, role: RoleParams { name: Some("auditor".into()), realms: None } }).unwrap();
     state.caller.administrator = None;
     state

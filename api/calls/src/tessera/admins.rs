@@ -11,7 +11,7 @@ use tessera_api_http::reply::Reply;
 use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
 };
-use tessera_core::decide::admins::roles::HolderParams;
+use tessera_core::decide::admins::roles::RoleHolder;
 use tessera_core::decide::admins::roles::RoleParams;
 use tessera_proto as proto;
 
@@ -22,7 +22,7 @@ pub(crate) async fn list(call: Call, _: proto::ListAdmins) -> Result<Vec<proto::
 
 pub(crate) async fn add(call: Call, request: proto::AddAdmin) -> Result<Reply, Failure> {
     let proto::AddAdmin { username, password, role, realms, password_only } = request;
-    let holder = HolderParams { username: Some(username.clone()), ..HolderParams::default() };
+    let holder = RoleHolder { username: Some(username.clone()), ..RoleHolder::default() };
     // A script with an unset variable must get an error, instead of an account without a role.
     let name = role.map(proto::RoleName::name).or(call.params.text("role")).map(str::to_owned);
     let account = AddAdmin { login: Some(username), password: Some(password) };

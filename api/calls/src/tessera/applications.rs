@@ -9,7 +9,7 @@ use tessera_api_http::params::filled;
 use tessera_api_ops::applications::run_test;
 use tessera_api_ops::impact::{self, preview};
 use tessera_core::context::Request;
-use tessera_core::decide::system::applications::{AddApplicationKey, RevokeApplicationKey, to_reply};
+use tessera_core::decide::system::applications::to_reply;
 use tessera_proto as proto;
 
 use self::listing::warning_texts;
@@ -53,19 +53,17 @@ pub(crate) async fn remove(
 
 pub(crate) async fn add_key(
     call: Call,
-    request: proto::AddApplicationKey,
+    mut request: proto::AddApplicationKey,
 ) -> Result<proto::NewApplicationKey, Failure> {
-    let key = request.secret.filter(|key| !key.is_empty());
-    let added = call.run(AddApplicationKey { name: request.name, key }).await?;
-    Ok(proto::NewApplicationKey { id: added.id, key: added.key })
+    request.secret.take_if(|key| key.is_empty());
+    call.run(request).await
 }
 
 pub(crate) async fn revoke_key(
     call: Call,
     request: proto::RevokeApplicationKey,
 ) -> Result<proto::RevokedApplicationKey, Failure> {
-    let id = call.run(RevokeApplicationKey { name: request.name, id: filled(request.id) }).await?;
-    Ok(proto::RevokedApplicationKey { id })
+    call.run(proto::RevokeApplicationKey { id: filled(request.id), ..request }).await
 }
 
 pub(crate) async fn test_application(

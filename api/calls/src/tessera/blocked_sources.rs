@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::protection::spraying::UNBLOCK_ACTION;
-use tessera_core::decide::system::blocked_sources::{ListBlockedSources, UnblockSource};
+use tessera_core::decide::system::blocked_sources::ListBlockedSources;
 use tessera_proto as proto;
 
 pub(crate) async fn list(call: Call, _: proto::ListBlockedSources) -> Result<proto::BlockedSources, Failure> {
@@ -19,5 +19,5 @@ pub(crate) async fn list(call: Call, _: proto::ListBlockedSources) -> Result<pro
 }
 
 pub(crate) async fn unblock(call: Call, request: proto::UnblockSource) -> Result<bool, Failure> {
-    call.run_as_action(UNBLOCK_ACTION, UnblockSource { source: Some(request.source) }).await
+    call.run_as_action(UNBLOCK_ACTION, request).await
 }

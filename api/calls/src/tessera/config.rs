@@ -2,19 +2,13 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::filled;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::config_params::{audit_action, rollback_target};
 use tessera_api_ops::impact;
-use tessera_core::decide::config::{
-    ApplyConfig, ChangeOptions, ChangeReport, ChangeSummary, DiffConfig, ExportConfig, ExportShortConfig,
-    ItemDiff, ListConfigHistory, RollbackConfig,
-};
+use tessera_core::decide::config::{ApplyConfig, ChangeOptions, ChangeSummary, RollbackConfig};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_proto as proto;
-
-const DEFAULT_LIMIT: usize = 50;
 
 fn change(change: ChangeSummary) -> proto::ConfigChange {
     let ChangeSummary { version, at, administrator, client, action, first_items, item_count } = change;
@@ -29,45 +23,19 @@ fn change(change: ChangeSummary) -> proto::ConfigChange {
     }
 }
 
-fn item_diff(ItemDiff { item, operation, fields }: ItemDiff) -> proto::ConfigItemDiff {
-    let fields = fields.into_iter().map(|field| proto::ConfigFieldDiff {
-        name: field.name,
-        before: field.before,
-        after: field.after,
-    });
-    proto::ConfigItemDiff { item, operation: operation.name().to_owned(), fields: fields.collect() }
-}
-
-fn report(
-    ChangeReport { version, items, warnings }: ChangeReport,
-    dry_run: bool,
-    impact: Option<proto::Impact>,
-) -> proto::ConfigReport {
-    proto::ConfigReport {
-        dry_run,
-        version,
-        items: items.into_iter().map(item_diff).collect(),
-        warnings,
-        impact,
-    }
-}
-
 pub(crate) async fn history(
     call: Call,
     request: proto::GetConfigHistory,
 ) -> Result<proto::ConfigHistory, Failure> {
-    let proto::GetConfigHistory { item, before, limit } = request;
-    let page = call
-        .run(ListConfigHistory { item: filled(item), before, limit: limit.unwrap_or(DEFAULT_LIMIT) })
-        .await?;
+    let page = call.run(request).await?;
     let changes = page.changes.into_iter().map(change).collect();
     Ok(proto::ConfigHistory { oldest: page.oldest, current: page.current, changes, has_more: page.has_more })
 }
 
 pub(crate) async fn diff(call: Call, request: proto::DiffConfig) -> Result<proto::ConfigDiff, Failure> {
-    let diff = call.run(DiffConfig { from: request.from, to: request.to }).await?;
-    let items = diff.items.into_iter().map(item_diff).collect();
-    Ok(proto::ConfigDiff { from: diff.from, to: diff.to, change: diff.change.map(change), items })
+    let diff = call.run(request).await?;
+
+    Ok(proto::ConfigDiff { from: diff.from, to: diff.to, change: diff.change.map(change), items: diff.items })
 }
 
 pub(crate) async fn rollback(
@@ -79,15 +47,11 @@ pub(crate) async fn rollback(
     impact::check_factors(&call, request, options).await?;
     let changes = call.run_as_action(audit_action("config/rollback", options), request).await?;
     let impact = impact::of_rollback(&call, request, &changes).await?;
-    Ok(report(changes, options.dry_run, impact.as_ref().map(impact::reply)))
+    Ok(proto::ConfigReport { impact: impact.as_ref().map(impact::reply), ..changes })
 }
 
 pub(crate) async fn export(call: Call, request: proto::ExportConfig) -> Result<Reply, Failure> {
-    Ok(reply::value(if request.short {
-        call.run(ExportShortConfig).await?
-    } else {
-        call.run(ExportConfig).await?
-    }))
+    call.run(request).await.map(reply::value)
 }
 
 pub(crate) async fn apply(
@@ -111,5 +75,5 @@ pub(crate) async fn apply(
         Some(draft) => Some(impact::reply(&impact::preview(&call, draft).await?.1)),
         None => None,
     };
-    Ok(report(changes, options.dry_run, impact))
+    Ok(proto::ConfigReport { impact, ..changes })
 }

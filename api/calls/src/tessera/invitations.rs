@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_ops::invitations;
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::rollout::invitations::{JobChange, ListInvitationJobs, ShowInvitationJob};
+use tessera_core::decide::rollout::invitations::{JobChange, ListInvitationJobs};
 use tessera_core::record::{InvitationJobV1, JobPhase};
 use tessera_proto as proto;
 
@@ -55,7 +55,7 @@ pub(crate) async fn show(
     call: Call,
     request: proto::ShowInvitationJob,
 ) -> Result<proto::InvitationJobDetails, Failure> {
-    let details = call.run(ShowInvitationJob { id: request.id }).await?;
+    let details = call.run(request).await?;
     let failures = details.failures.iter().map(|(username, reason)| proto::FailedInvitation {
         username: username.to_string(),
         reason: reason.to_string(),

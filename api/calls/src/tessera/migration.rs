@@ -1,6 +1,5 @@
 //! `/migration`: receives the tokens, administrators and policies that `tessera migrate` reads from another server.
 
-pub(crate) mod progress;
 pub(crate) mod users;
 
 use serde::de::DeserializeOwned;
@@ -9,8 +8,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::filled;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::decide::migration::admins::{MigrateAdmins, SourceAdmin};
-use tessera_core::decide::migration::audit_export::RecordAuditExport;
-use tessera_core::decide::migration::compare::{CompareTokens, Comparison};
+use tessera_core::decide::migration::compare::CompareTokens;
 use tessera_core::decide::migration::outcome::Outcome;
 use tessera_core::decide::migration::policies::{MigratePolicies, SourcePolicy};
 use tessera_core::decide::migration::source::SourceToken;
@@ -50,30 +48,7 @@ pub(crate) async fn compare(
     call: Call,
     _: proto::CompareTokens,
 ) -> Result<Vec<proto::TokenComparison>, Failure> {
-    let tokens: Vec<SourceToken> = read_batch(&call.params, &TOKEN_LIMITS)?;
-    let serials: Vec<String> = tokens.iter().map(|token| token.serial.clone()).collect();
-    let comparisons = call.run(CompareTokens(tokens)).await?;
-    let rows = serials.into_iter().zip(comparisons).map(|(serial, comparison)| {
-        let fields = if let Comparison::Different(fields) = &comparison { fields.as_slice() } else { &[] };
-        proto::TokenComparison {
-            serial,
-            state: match comparison {
-                Comparison::Equal => proto::ComparisonState::Equal,
-                Comparison::Behind => proto::ComparisonState::Behind,
-                Comparison::Different(_) => proto::ComparisonState::Different,
-                Comparison::Missing => proto::ComparisonState::Missing,
-                Comparison::DeletedInTessera => proto::ComparisonState::DeletedInTessera,
-                Comparison::Failed(_) => proto::ComparisonState::Failed,
-            },
-            differences: fields.iter().map(|field| field.name().to_owned()).collect(),
-            error: if let Comparison::Failed(refusal) = &comparison {
-                Some(refusal.to_string())
-            } else {
-                None
-            },
-        }
-    });
-    Ok(rows.collect())
+    call.run(CompareTokens(read_batch(&call.params, &TOKEN_LIMITS)?)).await
 }
 
 pub(crate) async fn admins(
@@ -94,11 +69,6 @@ pub(crate) async fn policies(
     let names = policies.iter().map(|policy| policy.name.clone()).collect();
     let request = MigratePolicies { policies, dry_run: request.dry_run };
     Ok(results(names, call.run(request).await?))
-}
-
-pub(crate) async fn audit(call: Call, request: proto::RecordAuditExport) -> Result<bool, Failure> {
-    call.run(RecordAuditExport { name: Some(request.name), sha256: Some(request.sha256) }).await?;
-    Ok(true)
 }
 
 fn read_batch<T: DeserializeOwned>(params: &Params, limits: &BatchLimits) -> Result<Vec<T>, Refusal> {

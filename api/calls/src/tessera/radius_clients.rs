@@ -4,7 +4,6 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::radius_clients::run_test;
-use tessera_core::decide::system::radius_clients::RemoveRadiusClient;
 use tessera_proto as proto;
 use tessera_texts::Language;
 
@@ -43,7 +42,7 @@ pub(crate) async fn set(
 
 pub(crate) async fn remove(call: Call, request: proto::RemoveRadiusClient) -> Result<Reply, Failure> {
     let (name, before) = (request.name.as_str(), call.shared.node.configuration());
-    call.run(RemoveRadiusClient(name.to_owned())).await?;
+    call.run(request.clone()).await?;
     let warning = before
         .application_of_radius_client(name)
         .filter(|application| application.record.connection.radius_clients.len() == 1)

@@ -1,20 +1,23 @@
 //! The routes of Tessera's own API. An operation's path is beside its struct, in `tessera-proto`.
 
+use tessera_api_http::call::Call;
 use tessera_api_http::endpoint::Access::Open;
 use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, Access, requires_action, requires_action_local};
 use tessera_api_http::endpoint_doc::{Content, JsonObject, value, value_with_detail};
+use tessera_api_http::error::Failure;
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
+use tessera_core::context::Request;
 use tessera_core::policy::catalogue::{access, cluster};
-use tessera_proto::{self as proto, Operation as _, Route};
+use tessera_proto::{self as proto, Operation, Route};
 
 use super::admins::{self, api_keys, roles};
 use super::applications::{self, listing, signing_keys};
 use super::cluster::{backup, join_token, keys, remove, setup, snapshot, status, transfer_leader};
-use super::migration::{self, progress, users as migrated_users};
+use super::migration::{self, users as migrated_users};
 use super::{
     audit, block, blocked_sources, config, consistency, doctor, group_list, impact, invitations, leavers,
-    login_stats, lost_rights, radius_clients, replace_resolver, self_enrollment, sinks, undo, user_status,
+    login_stats, lost_rights, radius_clients, sinks, undo, user_status,
 };
 
 const READ: Access = requires_action(&access::READ);
@@ -24,6 +27,22 @@ const BOOLEAN: &[Content] = &[value::<bool>()];
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     let parts = [system, users, admins, migration, cluster, irregular];
     parts.into_iter().fold(table, |table, add| add(table))
+}
+
+/// Handles an operation whose reply comes from `core` as it is.
+async fn run<O>(call: Call, operation: O) -> Result<<O as Operation>::Reply, Failure>
+where
+    O: Operation + Request<Reply = <O as Operation>::Reply>,
+{
+    call.run(operation).await
+}
+
+/// Handles an operation whose only reply is `true`.
+async fn confirm<O: Operation<Reply = bool> + Request<Reply = ()>>(
+    call: Call,
+    operation: O,
+) -> Result<bool, Failure> {
+    call.run(operation).await.map(|()| true)
 }
 
 fn system(table: RouteTable) -> RouteTable {
@@ -47,17 +66,17 @@ fn system(table: RouteTable) -> RouteTable {
         .operation(WRITE, config::rollback)
         .operation_at(proto::ExportConfig::ROUTE, READ, DOCUMENT, config::export)
         .operation(WRITE, config::apply)
-        .operation(READ, self_enrollment::get)
-        .operation(WRITE, self_enrollment::set)
+        .operation(READ, run::<proto::GetSelfEnrollment>)
+        .operation(WRITE, confirm::<proto::SetSelfEnrollment>)
         .operation(READ, sinks::list)
         .operation(WRITE, sinks::set)
-        .operation(WRITE, sinks::remove)
+        .operation(WRITE, confirm::<proto::RemoveSink>)
         .operation(WRITE, sinks::send_test)
         .operation(READ, blocked_sources::list)
         .operation(WRITE, blocked_sources::unblock)
         .operation(requires_action(&access::VIEW), audit::key)
         .operation(requires_action(&access::VIEW), audit::status)
-        .operation(requires_action(&access::MIGRATE_RESOLVER), replace_resolver::replace_resolver)
+        .operation(requires_action(&access::MIGRATE_RESOLVER), run::<proto::ReplaceResolver>)
 }
 
 fn users(table: RouteTable) -> RouteTable {
@@ -68,7 +87,7 @@ fn users(table: RouteTable) -> RouteTable {
         .operation(ADMIN_CHECKED_IN_HANDLER, block::end_sessions)
         .operation(ADMIN_CHECKED_IN_HANDLER, undo::list)
         .operation(ADMIN_CHECKED_IN_HANDLER, undo::restore)
-        .operation(ADMIN_CHECKED_IN_HANDLER, undo::purge)
+        .operation(ADMIN_CHECKED_IN_HANDLER, confirm::<proto::PurgeToken>)
         .operation(ADMIN_CHECKED_IN_HANDLER, group_list::list)
         .operation_at(proto::ListUserStatus::ROUTE, ADMIN_CHECKED_IN_HANDLER, LIST_OR_CSV, user_status::list)
         .operation(ADMIN_CHECKED_IN_HANDLER, invitations::list)
@@ -97,9 +116,9 @@ fn admins(table: RouteTable) -> RouteTable {
             admins::add,
         )
         .operation_at(proto::SetRole::ROUTE, WRITE, ASSIGNED, roles::set)
-        .operation(WRITE, roles::remove)
+        .operation(WRITE, run::<proto::RemoveRole>)
         .operation(READ, api_keys::list)
-        .operation(WRITE, api_keys::create)
+        .operation(WRITE, run::<proto::CreateApiKey>)
         .operation_at(proto::RevokeApiKey::ROUTE, WRITE, BOOLEAN, api_keys::revoke)
 }
 
@@ -109,9 +128,9 @@ fn migration(table: RouteTable) -> RouteTable {
         .operation(WRITE, migration::compare)
         .operation(WRITE, migration::admins)
         .operation(WRITE, migration::policies)
-        .operation(WRITE, migration::audit)
-        .operation(WRITE, progress::status)
-        .operation(WRITE, progress::changes)
+        .operation(WRITE, confirm::<proto::migration::RecordAuditExport>)
+        .operation(WRITE, run::<proto::migration::GetMigrationStatus>)
+        .operation(WRITE, run::<proto::migration::ListMigrationChanges>)
 }
 
 fn cluster(table: RouteTable) -> RouteTable {
@@ -122,7 +141,7 @@ fn cluster(table: RouteTable) -> RouteTable {
         .operation(requires_action(&cluster::MEMBERS), transfer_leader::transfer)
         .operation(requires_action(&cluster::MAINTENANCE), snapshot::snapshot)
         .operation(requires_action(&cluster::MAINTENANCE), consistency::compare)
-        .operation(requires_action(&cluster::BACKUP), backup::mark_verified)
+        .operation(requires_action(&cluster::BACKUP), confirm::<proto::ConfirmBackup>)
         .operation(requires_action(&cluster::READ), keys::status)
         .operation(requires_action(&cluster::KEYS), keys::rotate)
 }

@@ -37,10 +37,6 @@ pub(crate) async fn set(call: Call, request: proto::SetSink) -> Result<proto::Sa
     Ok(proto::SavedSink { secret: call.run(request).await? })
 }
 
-pub(crate) async fn remove(call: Call, request: proto::RemoveSink) -> Result<bool, Failure> {
-    call.run(request).await.map(|()| true)
-}
-
 pub(crate) async fn send_test(call: Call, request: proto::TestSink) -> Result<proto::SinkTest, Failure> {
     let (acknowledged, strict_confirmation, error) = match run_test(&call, request).await? {
         TestOutcome::Acknowledged => (true, false, None),

@@ -7,7 +7,6 @@ use tessera_api_ops::undo::{LIST_ACTION, RESTORE_ACTION, filter};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::undo::list::ListOperations;
 use tessera_core::decide::undo::outcome::SkipReason;
-use tessera_core::decide::undo::purge::Purge;
 use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::user::Serial;
 use tessera_proto as proto;
@@ -65,9 +64,4 @@ pub(crate) async fn restore(call: Call, request: proto::RestoreTokens) -> Result
         }
     }
     Ok(value)
-}
-
-pub(crate) async fn purge(call: Call, request: proto::PurgeToken) -> Result<bool, Failure> {
-    call.run(Purge { serial: filled(Some(request.serial)) }).await?;
-    Ok(true)
 }

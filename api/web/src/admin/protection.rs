@@ -21,9 +21,9 @@ const ROWS_MAX: usize = 50;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     if call.params.text("action") == Some("unblock") {
-        let source = call.params.get_owned("source");
+        let source = call.params.get_owned("source").unwrap_or_default();
         call.run_as_action(UNBLOCK_ACTION, UnblockSource { source: source.clone() }).await?;
-        let flash = Flash::new("unblock-source", source.as_deref().unwrap_or_default());
+        let flash = Flash::new("unblock-source", &source);
         return Ok(flash.redirect_to(&call, Section::Protection.url()));
     }
     let ctx = AdminContext::open(&call, Section::Protection).await?;

@@ -43,8 +43,8 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let revision = revision_input(&call);
     let status = call.run_as_action("system/getSelfEnrollment", GetSelfEnrollment).await?;
     let values = form.unwrap_or_else(|| SetSelfEnrollment {
-        enabled: status.is_enabled,
-        portal: status.has_portal,
+        enabled: status.enabled,
+        portal: status.portal,
         url: status.url.clone(),
     });
     let form = settings_form(&ctx, &status, &values, &revision, problem.as_deref());
@@ -75,7 +75,7 @@ fn render(ctx: &AdminContext, status: &SelfEnrollment, form: &Html) -> Html {
 }
 
 fn summary(ctx: &AdminContext, status: &SelfEnrollment) -> Html {
-    let (tone, title, text) = match (status.is_enabled, &status.passkey_domain) {
+    let (tone, title, text) = match (status.enabled, &status.passkey_domain) {
         (true, Some(domain)) => (
             Tone::Success,
             ctx.say(msg::self_service_self_enrollment_on),
@@ -86,7 +86,7 @@ fn summary(ctx: &AdminContext, status: &SelfEnrollment) -> Html {
             ctx.say(msg::self_service_self_enrollment_on_without),
             say!(ctx.language, self_service_passkeys_need_public_url),
         ),
-        (false, _) if status.has_portal => (
+        (false, _) if status.portal => (
             Tone::Success,
             ctx.say(msg::self_service_portal_open_enrolled_users),
             say!(ctx.language, self_service_self_enrollment_off_users),
@@ -126,7 +126,7 @@ fn settings_form(
         (revision)
         (field("url", ctx.say(msg::common_public_url), help, url_problem, &input))
         label.tick.label {
-            input.toggle type="checkbox" name="portal" value="true" checked[values.portal || status.has_portal] disabled[status.has_portal];
+            input.toggle type="checkbox" name="portal" value="true" checked[values.portal || status.portal] disabled[status.portal];
             span { (ctx.say(msg::self_service_let_enrolled_users_manage)) }
         }
         label.tick.label {

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
 use sha2::{Digest as _, Sha256};
+pub use tessera_proto::{CreateApiKey, ListApiKeys, NewApiKey, RevokeApiKey};
 use tessera_texts::text;
 
 use super::local_accounts::{audit_name, validate_name};
@@ -52,21 +53,6 @@ const DECLARED_SECRET_CHARS_MIN: usize = 32;
 /// timestamp.
 const LIFETIME_SECONDS_MAX: u64 = 20 * 365 * 86_400;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CreateApiKey {
-    pub name: Option<String>,
-    pub scopes: Vec<String>,
-    /// Lifetime in seconds. `None` means that the key never expires.
-    pub lifetime: Option<u64>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NewApiKey {
-    /// The key itself, which cannot be shown again.
-    pub key: SecretText,
-    pub expires_at: Option<UnixMillis>,
-}
-
 /// Stores the key from a node's configuration file, replacing any other of its name.
 ///
 /// It is for jobs that are deployed together with the nodes. Whoever writes that file holds the cluster key, so this needs
@@ -78,23 +64,15 @@ pub struct DeclareApiKey {
     scopes: Vec<String>,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ListApiKeys;
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RevokeApiKey {
-    pub name: Option<String>,
-}
-
 impl Request for CreateApiKey {
     type Reply = NewApiKey;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<NewApiKey, Stop> {
-        let name = validate_name("name", self.name.as_deref())?;
+        let name = validate_name("name", &self.name)?;
         cx.audit.user = name.into();
         cx.audit.realm = REALM.into();
-        let scopes = parse_scopes(&self.scopes)?;
+        let scopes = parse_scopes(&self.scope)?;
         if self.lifetime.is_some_and(|lifetime| lifetime == 0 || lifetime > LIFETIME_SECONDS_MAX) {
             let problem = text!(error_must_between_1_and, lifetime_seconds_max = LIFETIME_SECONDS_MAX);
             return Err(Refusal::invalid("lifetime", problem).into());
@@ -118,7 +96,8 @@ impl Request for CreateApiKey {
         cx.audit.success = true;
         cx.note(&format!("API key with scopes {}", scopes.join(", ")));
         roles::store::assign_to_new_key(cx, name, &scopes)?;
-        Ok(NewApiKey { key: SecretText::new(format!("{PREFIX}.{name}.{secret}")), expires_at })
+        let key = SecretText::new(format!("{PREFIX}.{name}.{secret}"));
+        Ok(NewApiKey { key, expires: expires_at.map(UnixMillis::seconds) })
     }
 }
 
@@ -132,7 +111,7 @@ impl DeclareApiKey {
             );
             return Err(Refusal::Invalid(form.into()));
         };
-        let name = validate_name("name", Some(name))?.to_owned();
+        let name = validate_name("name", name)?.to_owned();
         Ok(Self { name, secret_hash: hash(secret), scopes: parse_scopes(scopes)? })
     }
 
@@ -218,7 +197,7 @@ impl Request for RevokeApiKey {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let name = self.name.as_deref().ok_or(Refusal::MissingParameter("name"))?;
+        let name = self.name.as_str();
         cx.audit.user = name.into();
         cx.audit.realm = REALM.into();
         let key = Key::ApiKey(AdminLogin::from(name));
@@ -275,7 +254,7 @@ mod tests {
     use crate::decide::fixtures::as_root;
 
     fn create(name: &str, scope: &str, lifetime: Option<u64>) -> CreateApiKey {
-        CreateApiKey { name: Some(name.to_owned()), scopes: vec![scope.to_owned()], lifetime }
+        CreateApiKey { name: name.to_owned(), scope: vec![scope.to_owned()], lifetime }
     }
 
     #[test]
@@ -353,9 +332,9 @@ mod tests {
         }
         assert!(VerifiedApiKey::verify(&state, &key, state.now.plus_seconds(59)).is_some());
         assert!(VerifiedApiKey::verify(&state, &key, state.now.plus_seconds(60)).is_none());
-        assert_eq!(state.run(&RevokeApiKey { name: Some("deploy".to_owned()) }), Ok(true));
+        assert_eq!(state.run(&RevokeApiKey { name: "deploy".to_owned() }), Ok(true));
         assert!(VerifiedApiKey::verify(&state, &key, state.now).is_none());
-        assert_eq!(state.run(&RevokeApiKey { name: Some("deploy".to_owned()) }), Ok(false));
+        assert_eq!(state.run(&RevokeApiKey { name: "deploy".to_owned() }), Ok(false));
     }
 
     #[test]
@@ -372,7 +351,7 @@ mod tests {
             create("x", "", None),
             create("x", "audit", Some(0)),
             create("x", "audit", Some(u64::MAX)),
-            CreateApiKey { name: None, ..create("x", "audit", None) },
+            create("", "audit", None),
         ] {
             assert!(state.run(&request).is_err(), "{request:?}");
         }

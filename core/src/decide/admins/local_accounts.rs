@@ -1,9 +1,10 @@
 //! Local administrators. They can log in even when every resolver is down, so at least one must always exist.
 
+pub use tessera_proto::ListAdmins;
 use tessera_texts::text;
 
 use super::common_passwords::is_common_password;
-use super::roles::{self, HolderParams, RoleParams, SetRole};
+use super::roles::{self, RoleHolder, RoleParams, SetRole};
 use super::set_audit_user;
 use super::token_requirement::{end_exceptions, exempt};
 use crate::context::{Context, Intent, Request};
@@ -24,9 +25,6 @@ use crate::user::AdminLogin;
 /// Minimum length of an administrator password in characters (NIST SP 800-63B section 5.1.1).
 const PASSWORD_LENGTH_MIN: usize = 8;
 const LOGIN_LENGTH_MAX: usize = 64;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ListAdmins;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AddAdmin {
@@ -53,8 +51,7 @@ pub(crate) fn audit_name(administrator: &Administrator) -> String {
 }
 
 /// Validates an administrator or API key name, which must be usable in policies and HTTP headers.
-pub(crate) fn validate_name<'a>(parameter: &'static str, input: Option<&'a str>) -> Result<&'a str, Refusal> {
-    let login = input.ok_or(Refusal::MissingParameter(parameter))?;
+pub(crate) fn validate_name<'a>(parameter: &'static str, login: &'a str) -> Result<&'a str, Refusal> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
     if login.is_empty() || login.len() > LOGIN_LENGTH_MAX || !login.chars().all(is_allowed) {
         let problem = text!(error_must_1_login_length, login_length_max = LOGIN_LENGTH_MAX);
@@ -70,11 +67,11 @@ pub fn validate_admin_login(input: Option<&str>) -> Result<&str, Refusal> {
     if login.len() <= LOGIN_LENGTH_MAX
         && let Some((name, domain)) = login.split_once('@')
     {
-        validate_name("username", Some(name))?;
-        validate_name("username", Some(domain))?;
+        validate_name("username", name)?;
+        validate_name("username", domain)?;
         return Ok(login);
     }
-    validate_name("username", Some(login))
+    validate_name("username", login)
 }
 
 /// Checks that a new password is present, long enough and not a common one.
@@ -224,7 +221,7 @@ impl Request for AddAdminWithRole {
         self.account.decide(cx)?;
         let configuration = cx.view.configuration();
         if self.role != RoleParams::default() {
-            let holder = HolderParams { username: self.account.login.clone(), ..HolderParams::default() };
+            let holder = RoleHolder { username: self.account.login.clone(), ..RoleHolder::default() };
             SetRole { holder, role: self.role.clone() }.decide(cx)?;
         } else if configuration.policies.open_permission_scopes().next().is_some() {
             let problem = text!(error_choose_role_without_one);

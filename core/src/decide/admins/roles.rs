@@ -26,18 +26,16 @@ use crate::user::RealmName;
 
 pub use bindings::{BindRole, unbound_roles};
 pub use holder_status::HolderStatus;
-pub use list::{ListRoles, RoleEntry};
-pub use params::{HolderParams, RoleParams};
+pub use list::RoleEntry;
+pub use params::RoleParams;
+pub use tessera_proto::{ListRoles, RemoveRole, RoleHolder};
 
 /// Gives a holder a role, replacing any previous role.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetRole {
-    pub holder: HolderParams,
+    pub holder: RoleHolder,
     pub role: RoleParams,
 }
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RemoveRole(pub HolderParams);
 
 impl Request for SetRole {
     type Reply = RoleEntry;
@@ -46,7 +44,7 @@ impl Request for SetRole {
     fn decide(&self, cx: &mut Context<'_>) -> Result<RoleEntry, Stop> {
         require_all_rights(cx, "assign roles")?;
         let (role, realms) = self.role.parse(&cx.view.configuration())?;
-        let (holder, user) = cx.uncached(|cx| self.holder.find(cx))?;
+        let (holder, user) = cx.uncached(|cx| params::find_holder(cx, &self.holder))?;
         let holder = groups::make_room(cx, holder)?;
         set_audit_user(cx, holder.name());
         if let Some(user) = &user {
@@ -71,7 +69,7 @@ impl Request for RemoveRole {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         require_all_rights(cx, "remove roles")?;
-        let holder = self.0.parse()?;
+        let holder = Holder::try_from(&self.holder)?;
         set_audit_user(cx, holder.name());
         for name in cx.uncached(|cx| renamed_users::names_of(cx, &holder))? {
             cx.audit.success |= store::remove(cx, &name)?;

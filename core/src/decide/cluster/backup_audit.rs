@@ -1,5 +1,7 @@
 //! Backups. The node streams the state; this module only records the request and its outcome.
 
+pub use tessera_proto::ConfirmBackup;
+
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::record::key;
@@ -19,10 +21,6 @@ impl Request for TakeBackup {
         Ok(())
     }
 }
-
-/// `cluster/backup/verified`: records that the caller has stored a backup and read it back.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ConfirmBackup;
 
 impl Request for ConfirmBackup {
     type Reply = ();

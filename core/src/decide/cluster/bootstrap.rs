@@ -156,7 +156,7 @@ mod tests {
         state.run(&bootstrap()).unwrap();
         state.set("selfservice.url", "https://otp.example.com");
         let portal = state.run(&GetSelfEnrollment).unwrap();
-        assert_eq!((portal.has_portal, portal.is_enabled), (true, false));
+        assert_eq!((portal.portal, portal.enabled), (true, false));
         assert_eq!(portal.passkey_domain.as_deref(), Some("otp.example.com"));
     }
 
@@ -171,7 +171,7 @@ mod tests {
             panic!("no application");
         };
         assert_eq!((found.kind, found.connection.networks.len()), (ApplicationKind::Linotp, 2));
-        assert!(!state.run(&GetSelfEnrollment).unwrap().has_portal);
+        assert!(!state.run(&GetSelfEnrollment).unwrap().portal);
     }
 
     #[test]

@@ -250,8 +250,8 @@ mod tests {
         let mut state = state();
         state.caller.administrator = Some(root_admin());
         let create = CreateApiKey {
-            name: Some("robot".to_owned()),
-            scopes: vec!["admin:read".to_owned()],
+            name: "robot".to_owned(),
+            scope: vec!["admin:read".to_owned()],
             lifetime: Some(3600),
         };
         let key = state.run(&create).unwrap().key;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
+use tessera_proto::{ConfigFieldDiff, ConfigItemDiff};
 
 use super::describe::current;
 use super::item::{Item, ItemChange, ItemId, Kind};
@@ -20,23 +21,7 @@ named_enum! {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ItemDiff {
-    /// The item's section and name, such as `policies.vpn`.
-    pub item: String,
-    pub operation: Operation,
-    pub fields: Vec<FieldDiff>,
-}
-
-/// A changed field. If only a secret changed, both sides are equal.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FieldDiff {
-    pub name: String,
-    pub before: Option<String>,
-    pub after: Option<String>,
-}
-
-pub(super) fn diff(cx: &mut Context<'_>, changes: &[ItemChange]) -> Vec<ItemDiff> {
+pub(super) fn diff(cx: &mut Context<'_>, changes: &[ItemChange]) -> Vec<ConfigItemDiff> {
     changes
         .iter()
         .filter(|change| change.before != change.after)
@@ -44,7 +29,7 @@ pub(super) fn diff(cx: &mut Context<'_>, changes: &[ItemChange]) -> Vec<ItemDiff
         .collect()
 }
 
-fn diff_item(cx: &mut Context<'_>, ItemChange { id, before, after }: &ItemChange) -> ItemDiff {
+fn diff_item(cx: &mut Context<'_>, ItemChange { id, before, after }: &ItemChange) -> ConfigItemDiff {
     let operation = match (before, after) {
         (None, _) => Operation::Added,
         (_, None) => Operation::Removed,
@@ -57,12 +42,12 @@ fn diff_item(cx: &mut Context<'_>, ItemChange { id, before, after }: &ItemChange
         [before, after].map(|item| item.as_ref().map(|item| fields(id, item, is_hidden)).unwrap_or_default());
     let names: BTreeSet<&String> = before.keys().chain(after.keys()).collect();
     let fields =
-        names.into_iter().filter(|name| before.get(*name) != after.get(*name)).map(|name| FieldDiff {
+        names.into_iter().filter(|name| before.get(*name) != after.get(*name)).map(|name| ConfigFieldDiff {
             name: name.clone(),
             before: before.get(name).map(|field| field.display.clone()),
             after: after.get(name).map(|field| field.display.clone()),
         });
-    ItemDiff { item: id.to_string(), operation, fields: fields.collect() }
+    ConfigItemDiff { item: id.to_string(), operation: operation.name().to_owned(), fields: fields.collect() }
 }
 
 #[derive(PartialEq)]

@@ -1,8 +1,9 @@
 //! `config/export` and `config/apply`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::Value;
+use tessera_proto::{ChangeOptions, ConfigReport, ExportConfig};
 
 use super::application::take_keys;
 use super::describe::{USER_COUNT, USER_DIGEST, current, is_imported};
@@ -10,7 +11,7 @@ use super::document::{self, Document};
 use super::item::{Item, ItemId, Kind};
 use super::masking::masked;
 use super::prune::add_removals;
-use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX, name_item};
+use super::transaction::{Plan, QUESTIONS_MAX, name_item};
 use super::words;
 use crate::context::{Context, Request};
 use crate::decide::admins::roles::store::keep_existing_permissions;
@@ -24,10 +25,6 @@ use crate::secret::SecretText;
 use crate::settings;
 use crate::settings::retired::is_retired;
 
-/// Returns the whole configuration, with secrets masked.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ExportConfig;
-
 impl Request for ExportConfig {
     type Reply = Value;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
@@ -36,30 +33,15 @@ impl Request for ExportConfig {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Value, Stop> {
         cx.audit.success = true;
         let items = all_items(cx).into_iter().map(|(id, item)| (id.clone(), exported(&id, &item)));
-        Ok(document::render(items.collect()).into())
-    }
-}
-
-/// Like [`ExportConfig`], but in the commands' words and without defaults.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ExportShortConfig;
-
-impl Request for ExportShortConfig {
-    type Reply = Value;
-    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const NEEDS_READ_BARRIER: bool = true;
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Value, Stop> {
-        cx.audit.success = true;
-        let mut items = BTreeMap::new();
-        for (id, item) in all_items(cx) {
-            let item = exported(&id, &item);
+        if !self.short {
+            return Ok(document::render(items.collect()).into());
+        }
+        let changed = items.filter(|(id, item)| {
             let is_initial =
                 id.kind == Kind::Setting && LINOTP_ENTRIES.contains(&(&id.name, &item.text("value")));
-            if !is_initial && !id.has_default(&item) {
-                items.insert(id.clone(), words::shorten(&id, item));
-            }
-        }
+            !is_initial && !id.has_default(item)
+        });
+        let items = changed.map(|(id, item)| (id.clone(), words::shorten(&id, item))).collect();
         Ok(document::render_short(&cx.view.configuration(), items))
     }
 }
@@ -86,7 +68,7 @@ fn all_items(cx: &mut Context<'_>) -> Vec<(ItemId, Item)> {
 /// Creates or replaces the items of a document in one transaction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ApplyConfig {
-    /// JSON, in the form that [`ExportConfig`] or [`ExportShortConfig`] returns.
+    /// JSON, in the form that [`ExportConfig`] returns.
     pub document: SecretText,
     /// Also removes the items that the document lacks.
     pub prune: bool,
@@ -94,13 +76,13 @@ pub struct ApplyConfig {
 }
 
 impl Request for ApplyConfig {
-    type Reply = ChangeReport;
+    type Reply = ConfigReport;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     const NEEDS_READ_BARRIER: bool = true;
     const NEEDS_LONG_TIMEOUT: bool = true;
     const QUESTIONS_MAX: usize = QUESTIONS_MAX;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeReport, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigReport, Stop> {
         let Document { targets, roles } = document::parse(self.document.expose())?;
         let mut plan = Plan { roles, ..Plan::default() };
         for (id, item) in targets {

@@ -1,6 +1,8 @@
 //! `config/history` and `config/diff`.
 
-use super::diff::{ItemDiff, diff};
+use tessera_proto::{ConfigItemDiff, DiffConfig, GetConfigHistory};
+
+use super::diff::diff;
 use super::history;
 use crate::context::{Context, Request};
 use crate::decide::rights::{is_permitted, lacks_audit_scope, require};
@@ -9,15 +11,7 @@ use crate::policy::catalogue::access::{SystemRight, VIEW};
 use crate::record::ConfigChangeV1;
 use crate::time::UnixMillis;
 
-/// Lists changes, newest first.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ListConfigHistory {
-    /// Keeps the changes to items whose path contains this text, ignoring case.
-    pub item: Option<String>,
-    /// Starts below this version.
-    pub before: Option<u64>,
-    pub limit: usize,
-}
+const DEFAULT_LIMIT: usize = 50;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HistoryPage {
@@ -54,7 +48,7 @@ impl ChangeSummary {
     }
 }
 
-impl Request for ListConfigHistory {
+impl Request for GetConfigHistory {
     type Reply = HistoryPage;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
@@ -63,7 +57,8 @@ impl Request for ListConfigHistory {
         let extent = history::extent(cx);
         let shows_author = may_read_audit_log(cx)?;
         let newest = self.before.unwrap_or(u64::MAX).saturating_sub(1).min(extent.current);
-        let filter = self.item.as_ref().map(|text| text.trim().to_lowercase());
+        let filter =
+            self.item.as_ref().filter(|text| !text.is_empty()).map(|text| text.trim().to_lowercase());
         let mut page =
             HistoryPage { oldest: extent.oldest, current: extent.current, ..HistoryPage::default() };
         for version in (extent.oldest + 1..=newest).rev() {
@@ -75,7 +70,7 @@ impl Request for ListConfigHistory {
                     continue;
                 }
             }
-            if page.changes.len() == self.limit {
+            if page.changes.len() == self.limit.unwrap_or(DEFAULT_LIMIT) {
                 page.has_more = true;
                 break;
             }
@@ -86,15 +81,6 @@ impl Request for ListConfigHistory {
     }
 }
 
-/// Compares two versions.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct DiffConfig {
-    /// Defaults to the version before `to`.
-    pub from: Option<u64>,
-    /// Defaults to the current version.
-    pub to: Option<u64>,
-}
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigDiff {
     pub from: u64,
@@ -102,7 +88,7 @@ pub struct ConfigDiff {
     pub current: u64,
     /// Set if the difference is a single change.
     pub change: Option<ChangeSummary>,
-    pub items: Vec<ItemDiff>,
+    pub items: Vec<ConfigItemDiff>,
 }
 
 impl Request for DiffConfig {

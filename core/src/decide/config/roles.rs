@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::item::{Item, ItemId, Kind, Targets};
 use crate::configuration::Configuration;
 use crate::context::Context;
-use crate::decide::admins::roles::{HolderParams, RoleParams, add_to_admin_realm, groups, store};
+use crate::decide::admins::roles::{RoleHolder, RoleParams, add_to_admin_realm, groups, store};
 use crate::decision::{Refusal, Stop};
 use crate::policy::role::{Assignment, Holder};
 use crate::record::{GroupV1, Key};
@@ -32,7 +32,7 @@ impl Entry {
             ["login", "resolver", "group", "id", "key_name", "realms"].map(|field| self.fields.given(field));
         let role = RoleParams { name: Some(self.role.clone()), realms: realms.map(|list| vec![list]) };
         let (role, realms) = role.parse(configuration)?;
-        let holder = match (HolderParams { username, group, resolver, api_key }.parse()?, id) {
+        let holder = match (Holder::try_from(&RoleHolder { username, group, resolver, api_key })?, id) {
             (holder, None) => Some(holder),
             (Holder::Group { resolver, group, .. }, Some(id)) => Holder::of_group(&GroupV1 {
                 resolver: resolver.as_str().into(),
@@ -74,7 +74,7 @@ pub(super) fn take(configuration: &Configuration, items: &mut BTreeMap<ItemId, I
             .map(|policy| (policy.name.clone(), (*policy.record).clone()))
             .collect();
         let realms = stored.values().next().map(|policy| &*policy.realm).filter(|realms| *realms != "*");
-        let HolderParams { username, resolver, api_key, .. } = holder.into();
+        let RoleHolder { username, resolver, api_key, .. } = holder.into();
         let mut fields = Item::default()
             .with("login", username)
             .with("resolver", resolver)

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use tessera_proto::{ChangeOptions, ConfigReport};
 use tessera_texts::text;
 
 use super::application::take_keys;
@@ -10,7 +11,7 @@ use super::describe::current;
 use super::history::{self, Details};
 use super::item::{Item, ItemChange, ItemId, Kind};
 use super::prune::{Purpose, purpose};
-use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX};
+use super::transaction::{Plan, QUESTIONS_MAX};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -33,13 +34,13 @@ pub struct RollbackConfig {
 }
 
 impl Request for RollbackConfig {
-    type Reply = ChangeReport;
+    type Reply = ConfigReport;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     const NEEDS_READ_BARRIER: bool = true;
     const NEEDS_LONG_TIMEOUT: bool = true;
     const QUESTIONS_MAX: usize = QUESTIONS_MAX;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeReport, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigReport, Stop> {
         cx.is_rollback = true;
         let newest = history::extent(cx).current;
         let mut later_renames = Vec::new();

@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::sync::Arc;
-pub use tessera_proto::ChangeOptions;
 
+use tessera_proto::{ChangeOptions, ConfigItemDiff, ConfigReport};
 use tessera_texts::text;
 
 use super::describe::{current, is_imported, pending_writes};
-use super::diff::{ItemDiff, diff};
+use super::diff::diff;
 use super::item::{Item, ItemChange, ItemId, Kind, Targets};
 use super::masking::masked;
 use super::{application, history, roles, safety, write};
@@ -40,14 +40,6 @@ const SMALL_PLAN_MAX: usize = 100;
 const RESOLVER_LOADS_MAX: usize = 400;
 /// Leaves room for the user lookups of the guards.
 pub(super) const QUESTIONS_MAX: usize = 1024;
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ChangeReport {
-    /// The version after the request.
-    pub version: u64,
-    pub items: Vec<ItemDiff>,
-    pub warnings: Vec<String>,
-}
 
 /// The order of writes: an item is created before, and removed after, the items that refer to it.
 ///
@@ -105,7 +97,7 @@ impl Plan {
         mut self,
         cx: &mut Context<'_>,
         options: ChangeOptions,
-    ) -> Result<ChangeReport, Stop> {
+    ) -> Result<ConfigReport, Stop> {
         let version = history::extent(cx).current;
         if options.expected_version.is_some_and(|expected| expected != version) {
             return Err(Refusal::Conflict(text!(error_configuration_changed_since_preview)).into());
@@ -167,7 +159,7 @@ impl Plan {
         }
         let version = version + u64::from(is_stored);
         audit(cx, &items, options.dry_run, is_stored.then_some(version));
-        Ok(ChangeReport { version, items, warnings: self.warnings })
+        Ok(ConfigReport { dry_run: options.dry_run, version, items, warnings: self.warnings, impact: None })
     }
 
     /// A rollback restores what was stored before, even if it named something unknown.
@@ -348,7 +340,7 @@ pub(super) fn name_item(id: &impl Display, stop: Stop) -> Stop {
     }
 }
 
-fn audit(cx: &mut Context<'_>, items: &[ItemDiff], dry_run: bool, new_version: Option<u64>) {
+fn audit(cx: &mut Context<'_>, items: &[ConfigItemDiff], dry_run: bool, new_version: Option<u64>) {
     cx.audit.success = true;
     if dry_run {
         cx.note("dry run");
@@ -356,7 +348,6 @@ fn audit(cx: &mut Context<'_>, items: &[ItemDiff], dry_run: bool, new_version: O
     if let Some(version) = new_version {
         cx.note(&format!("version {version}"));
     }
-    let changes: Vec<String> =
-        items.iter().map(|item| format!("{} {}", item.item, item.operation.name())).collect();
+    let changes: Vec<String> = items.iter().map(|item| format!("{} {}", item.item, item.operation)).collect();
     cx.note(&if changes.is_empty() { "no changes".to_owned() } else { changes.join(", ") });
 }

@@ -88,7 +88,7 @@ pub(super) fn remove(cx: &mut Context<'_>, id: &ItemId) -> Result<(), Stop> {
         }
         // The lockout check runs once, on the final policies.
         Kind::Policy => DelPolicy { name, enforce: true }.decide(cx).map(drop),
-        Kind::RadiusClient => RemoveRadiusClient(id.name.clone()).decide(cx),
+        Kind::RadiusClient => RemoveRadiusClient { name: id.name.clone() }.decide(cx),
         Kind::Sink => RemoveSink { name: id.name.clone() }.decide(cx),
         // Its RADIUS clients are items of their own. What happens to its callers is checked once, at the end.
         Kind::Application => {
@@ -182,7 +182,7 @@ pub(super) fn set_first_key(
     let Some(stored) = before.applications.get(&id.name.as_str().into()) else {
         let configuration = cx.view.pending_configuration(Some(before.policies.clone()));
         cx.view.override_configuration(Arc::new(configuration));
-        return AddApplicationKey { name: id.name.clone(), key: Some(key.clone()) }.decide(cx).map(drop);
+        return AddApplicationKey { name: id.name.clone(), secret: Some(key.clone()) }.decide(cx).map(drop);
     };
     if key.expose() == SECRET_MASK || keys::contains(&stored.record.connection, key) {
         return Ok(());

@@ -1,27 +1,20 @@
 //! `migration/audit`: links the old server's exported audit log to Tessera's audit log, so that later changes to the
 //! exported file can be detected.
 
+use tessera_proto::migration::RecordAuditExport;
+
 use super::access::require_owner;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop, required};
 
 const NAME_BYTES_MAX: usize = 255;
 
-#[derive(Clone, Debug, Default)]
-pub struct RecordAuditExport {
-    /// The file name.
-    pub name: Option<String>,
-    /// The file's SHA-256 in hex.
-    pub sha256: Option<String>,
-}
-
 impl Request for RecordAuditExport {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         require_owner(cx)?;
-        let (name, sha256) =
-            (required(self.name.as_deref(), "name")?, required(self.sha256.as_deref(), "sha256")?);
+        let (name, sha256) = (required(Some(&self.name), "name")?, required(Some(&self.sha256), "sha256")?);
         if name.len() > NAME_BYTES_MAX {
             return Err(Refusal::invalid("name", format!("longer than {NAME_BYTES_MAX} bytes")).into());
         }

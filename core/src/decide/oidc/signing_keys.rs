@@ -6,11 +6,13 @@ mod tests;
 use std::fmt;
 use std::sync::Arc;
 
+pub use tessera_proto::ListSigningKeys;
 use zeroize::Zeroizing;
 
 use crate::context::{Context, Request};
 use crate::decide::rights::require_all_rights;
 use crate::decision::Stop;
+use crate::named_enum;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{SigningAlgorithm, SigningKeyV1, key};
 use crate::secret::Purpose;
@@ -29,11 +31,13 @@ const RETENTION_SECONDS: u64 = 31 * DAY_SECONDS;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SigningKeys(Arc<[SigningKeyV1]>);
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyPhase {
-    Pending,
-    Active,
-    Retired,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum KeyPhase {
+        Pending = "pending",
+        Active = "active",
+        Retired = "retired",
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -197,9 +201,6 @@ impl Request for RotateSigningKeys {
         Ok(keys.update(cx, |_| !self.is_immediate, &self.new_keys)?.schedules(now))
     }
 }
-
-#[derive(Clone, Copy, Debug)]
-pub struct ListSigningKeys;
 
 impl Request for ListSigningKeys {
     type Reply = Vec<KeySchedule>;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+pub use tessera_proto::{ListInvitationJobs, ShowInvitationJob};
 use tessera_texts::{Text, text};
 
 use super::job_store::{RECIPIENTS_PER_CHUNK, chunk_key, read_chunk, read_job, write_job};
@@ -185,10 +186,7 @@ fn reserve_id(cx: &mut Context<'_>, realm: &RealmName) -> Result<u32, Refusal> {
     Ok(id)
 }
 
-/// Lists the jobs in the realms where the caller may see users and tokens, newest first.
-#[derive(Clone, Copy, Debug)]
-pub struct ListInvitationJobs;
-
+/// Lists the jobs in the realms where the caller may see users and tokens.
 impl Request for ListInvitationJobs {
     type Reply = Vec<Arc<InvitationJobV1>>;
 
@@ -212,11 +210,6 @@ fn not_found(id: u32) -> Refusal {
 /// Returns a job. A job that the caller may not see is reported as missing.
 fn visible_job(cx: &mut Context<'_>, id: u32) -> Result<Arc<InvitationJobV1>, Stop> {
     Ok(ListInvitationJobs.decide(cx)?.into_iter().find(|job| job.id == id).ok_or_else(|| not_found(id))?)
-}
-
-#[derive(Clone, Copy, Debug)]
-pub struct ShowInvitationJob {
-    pub id: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

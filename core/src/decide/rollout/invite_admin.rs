@@ -3,7 +3,7 @@
 use tessera_texts::text;
 
 use crate::context::{Context, Request};
-use crate::decide::admins::roles::HolderParams;
+use crate::decide::admins::roles::RoleHolder;
 use crate::decide::directory::user::UserParams;
 use crate::decide::enrollment::link::Invitation;
 use crate::decide::login::admin_factors::Requirement;
@@ -18,7 +18,7 @@ use crate::token::init::Init;
 /// Invites the holder of a role, if that is one account which cannot sign in for lack of a token. The link is not mailed,
 /// because the account's password may also open the mailbox.
 #[derive(Clone, Debug)]
-pub struct InviteAdmin(pub HolderParams);
+pub struct InviteAdmin(pub RoleHolder);
 
 impl Request for InviteAdmin {
     type Reply = Option<Invitation>;
@@ -26,7 +26,7 @@ impl Request for InviteAdmin {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let (holder, configuration) = (self.0.parse()?, cx.view.configuration());
+        let (holder, configuration) = (Holder::try_from(&self.0)?, cx.view.configuration());
         if matches!(holder, Holder::Local(_) | Holder::User { .. })
             && let Some(resolver) =
                 configuration.admin_resolvers().iter().find(|spec| name_of(spec) == holder.resolver())

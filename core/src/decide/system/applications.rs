@@ -14,17 +14,16 @@ mod tests;
 use std::sync::Arc;
 
 pub use tessera_proto::{
-    ApplicationGroup, GroupChoice, ListApplications, OidcChange, RemoveApplication, ReplyChoice,
-    SetApplication,
+    AddApplicationKey, ApplicationGroup, GroupChoice, ListApplications, OidcChange, RemoveApplication,
+    ReplyChoice, RevokeApplicationKey, SetApplication, TestApplication,
 };
 use tessera_texts::text;
 
 pub use crate::decide::rollout::application_users::Enrollment;
 pub use groups::EVERYONE;
-pub use keys::{AddApplicationKey, AddedKey, RevokeApplicationKey, key_id};
+pub use keys::key_id;
 pub use settings::{describe, to_reply};
 pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, WarningKind, with_current_names};
-pub use test_login::TestApplication;
 
 use self::connection::take_radius_clients;
 use super::radius_clients::{NAME_MAX, conflict, is_valid_name};

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+pub use tessera_proto::{ListBlockedSources, UnblockSource};
 use tessera_texts::text;
 
 use crate::context::login_origin::Source;
@@ -11,9 +12,6 @@ use crate::decide::protection::spraying;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{SourceBlockV1, key};
-
-#[derive(Clone, Copy, Debug)]
-pub struct ListBlockedSources;
 
 impl Request for ListBlockedSources {
     /// Each source with its block, newest first.
@@ -31,19 +29,13 @@ impl Request for ListBlockedSources {
     }
 }
 
-#[derive(Clone, Debug)]
-pub struct UnblockSource {
-    /// A source as listed, or any address in it.
-    pub source: Option<String>,
-}
-
 impl Request for UnblockSource {
     /// False if the source was not blocked.
     type Reply = bool;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        let source = Source::parse(required(self.source.as_deref(), "source")?.trim())
+        let source = Source::parse(required(Some(&self.source), "source")?.trim())
             .ok_or_else(|| Refusal::invalid("source", text!(error_must_ip_address_or)))?;
         cx.audit.action_detail = source.to_string().into();
         cx.audit.success = spraying::active_block(cx, source).is_some();

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-pub use tessera_proto::{ListRadiusClients, RadiusDevice, SetRadiusClient};
+pub use tessera_proto::{ListRadiusClients, RadiusDevice, RemoveRadiusClient, SetRadiusClient};
 use tessera_texts::{Text, text};
 
 use crate::algo::radius::nas_identifier::{NasKey, is_valid_nas_identifier};
@@ -197,15 +197,12 @@ impl Request for ListRadiusClients {
     }
 }
 
-#[derive(Clone, Debug)]
-pub struct RemoveRadiusClient(pub String);
-
 impl Request for RemoveRadiusClient {
     type Reply = ();
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let name = find_radius_client(&cx.view.configuration(), &self.0)?.name.clone();
+        let name = find_radius_client(&cx.view.configuration(), &self.name)?.name.clone();
         cx.audit.success = true;
         cx.note(name.as_str());
         for key in cx.view.configuration().applications.keys().cloned().map(Key::Application) {

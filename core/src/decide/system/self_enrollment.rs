@@ -1,6 +1,7 @@
 //! The portal's two switches: whether enrolled users manage their tokens there, and whether others may enroll their
 //! first. They work by writing ordinary policies.
 
+pub use tessera_proto::{GetSelfEnrollment, SelfEnrollment, SetSelfEnrollment};
 use tessera_texts::text;
 
 use super::policy::{DelPolicy, SetPolicy};
@@ -16,7 +17,6 @@ use crate::policy::{Policy, PolicySet, Scope};
 use crate::settings::{PATH_PROBLEM, Settings, base_url, has_path};
 use crate::text::url::Url;
 use crate::token::fido2::{domain_of, public_domain};
-use crate::user::PolicyName;
 
 /// The policy that lets users without a token sign in with their password. Disabling self-enrollment deletes only this
 /// policy, so the portal still requires a second factor and passkeys keep working.
@@ -28,36 +28,21 @@ const PORTAL_ACTIONS: &str = "mfa_login, enrollTOTP, enrollFIDO2, enrollTAN, set
     resync, reset, disable, delete, history";
 const URL_BYTES_MAX: usize = 255;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SelfEnrollment {
-    pub is_enabled: bool,
-    /// Whether enrolled users can manage their tokens.
-    pub has_portal: bool,
-    /// The cluster's public URL.
-    pub url: Option<String>,
-    /// The passkey domain, or `None` if passkeys cannot be enrolled at the public URL.
-    pub passkey_domain: Option<String>,
-    /// Policies that also allow enrollment in the portal, and that the switch does not control.
-    pub other_policies: Vec<PolicyName>,
-}
-
-impl SelfEnrollment {
-    fn from_config(Configuration { settings, policies, .. }: &Configuration) -> Self {
-        let url = settings.selfservice_base_url();
-        let waives_mfa = |policy: &Policy| policy.explicit_value(&MFA_PASS_ON_NO_TOKEN) == Some(true);
-        let others = policies
+fn current_state(Configuration { settings, policies, .. }: &Configuration) -> SelfEnrollment {
+    let url = settings.selfservice_base_url();
+    let waives_mfa = |policy: &Policy| policy.explicit_value(&MFA_PASS_ON_NO_TOKEN) == Some(true);
+    let others = policies
+        .active()
+        .filter(|policy| ![FIRST_TOKEN_POLICY, PORTAL_POLICY].contains(&policy.name.as_str()))
+        .filter(|policy| waives_mfa(policy) || allows_enrollment(policy));
+    SelfEnrollment {
+        enabled: policies
             .active()
-            .filter(|policy| ![FIRST_TOKEN_POLICY, PORTAL_POLICY].contains(&policy.name.as_str()))
-            .filter(|policy| waives_mfa(policy) || allows_enrollment(policy));
-        Self {
-            is_enabled: policies
-                .active()
-                .any(|policy| policy.name.as_str() == FIRST_TOKEN_POLICY && waives_mfa(policy)),
-            has_portal: policies.active().any(|policy| policy.name.as_str() == PORTAL_POLICY),
-            url: url.map(str::to_owned),
-            passkey_domain: url.and_then(|url| passkey_domain_at(url, settings, policies)),
-            other_policies: others.map(|policy| policy.name.clone()).collect(),
-        }
+            .any(|policy| policy.name.as_str() == FIRST_TOKEN_POLICY && waives_mfa(policy)),
+        portal: policies.active().any(|policy| policy.name.as_str() == PORTAL_POLICY),
+        url: url.map(str::to_owned),
+        passkey_domain: url.and_then(|url| passkey_domain_at(url, settings, policies)),
+        other_policies: others.map(|policy| policy.name.to_string()).collect(),
     }
 }
 
@@ -91,10 +76,6 @@ pub fn is_public_url(text: &str) -> bool {
         && text.chars().all(|c| c.is_ascii_alphanumeric() || "-._~:/[]%".contains(c))
 }
 
-/// `system/getSelfEnrollment`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct GetSelfEnrollment;
-
 impl Request for GetSelfEnrollment {
     type Reply = SelfEnrollment;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
@@ -102,20 +83,11 @@ impl Request for GetSelfEnrollment {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SelfEnrollment, Stop> {
         cx.audit.success = true;
-        Ok(SelfEnrollment::from_config(&cx.view.configuration()))
+        Ok(current_state(&cx.view.configuration()))
     }
 }
 
-/// `system/setSelfEnrollment`: sets the public URL and the policies in one transaction.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SetSelfEnrollment {
-    pub enabled: bool,
-    /// Whether to open the portal to enrolled users, which `enabled` implies. `false` never closes it.
-    pub portal: bool,
-    /// The new public URL. `None` keeps the current one.
-    pub url: Option<String>,
-}
-
+/// Sets the public URL and the policies in one transaction. `portal: false` never closes the portal.
 impl Request for SetSelfEnrollment {
     type Reply = ();
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
@@ -139,7 +111,7 @@ impl Request for SetSelfEnrollment {
         }
         if self.enabled {
             write_policy(cx, FIRST_TOKEN_POLICY, FIRST_TOKEN_ACTIONS)?;
-        } else if SelfEnrollment::from_config(&configuration).is_enabled {
+        } else if current_state(&configuration).enabled {
             DelPolicy { name: Some(FIRST_TOKEN_POLICY.to_owned()), enforce: false }.decide(cx)?;
         }
         if self.enabled || self.portal {
@@ -217,7 +189,7 @@ mod tests {
             ("", None),
         ] {
             let status = switch(&mut as_root(), true, url).unwrap();
-            assert_eq!((status.is_enabled, status.passkey_domain.as_deref()), (true, domain), "{url}");
+            assert_eq!((status.enabled, status.passkey_domain.as_deref()), (true, domain), "{url}");
         }
     }
 
@@ -258,7 +230,7 @@ mod tests {
         add_policy(&mut state, PORTAL_POLICY, "selfservice", "enrollTOTP", "corp");
         let status = switch(&mut state, true, "https://otp.example.com").unwrap();
         assert_eq!(status.passkey_domain.unwrap(), "example.com");
-        assert_eq!(status.other_policies, [PolicyName::from("sms")]);
+        assert_eq!(status.other_policies, ["sms"]);
         let policies = Configuration::load(&state).policies;
         let portal = &policies.get(&PORTAL_POLICY.into()).unwrap().record;
         assert_eq!((&*portal.action, &*portal.realm), ("enrollTOTP", "corp"));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+pub use tessera_proto::PurgeToken;
 use tessera_texts::text;
 
 use super::eligibility::protected_serials;
@@ -14,13 +15,7 @@ use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::user::Serial;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Purge {
-    /// The serial of an existing or removed token, without wildcards.
-    pub serial: Option<String>,
-}
-
-/// A [`Purge`] from a page that showed the token as deleted. It must not hit a token that was restored or enrolled since.
+/// A [`PurgeToken`] from a page that showed the token as deleted. It must not hit a token that was restored or enrolled since.
 #[derive(Clone, Debug)]
 pub struct PurgeDeleted(pub Serial);
 
@@ -31,7 +26,7 @@ impl Request for PurgeDeleted {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let (serial, exists) = (&self.0, cx.view.token(&self.0).is_some());
         // Its permission check comes first, and a refusal discards its writes.
-        Purge { serial: Some(serial.to_string()) }.decide(cx)?;
+        PurgeToken { serial: serial.to_string() }.decide(cx)?;
         if exists {
             return Err(Refusal::Conflict(text!(error_token_in_use_again, serial)).into());
         }
@@ -39,12 +34,12 @@ impl Request for PurgeDeleted {
     }
 }
 
-impl Request for Purge {
+impl Request for PurgeToken {
     type Reply = ();
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
+        let serial = Serial::from(required(Some(&self.serial), "serial")?);
         let serials = std::slice::from_ref(&serial);
         cx.audit.serial = serial.as_str().into();
         let exists = cx.view.token(&serial).is_some();

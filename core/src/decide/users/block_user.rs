@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+pub use tessera_proto::UserBlock;
 use tessera_texts::text;
 
 use crate::context::{Context, Request};
@@ -31,24 +32,8 @@ pub struct SetBlocked {
     pub same_as: Option<String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BlockSummary {
-    pub login: String,
-    pub realm: RealmName,
-    /// The other realms that the request has changed too.
-    pub also_realms: Vec<RealmName>,
-    /// False if the user was in that state already.
-    pub has_changed: bool,
-    /// The user's other realms, in which the opposite applies.
-    pub other_realms: Vec<RealmName>,
-    /// The suspended tokens that work again, because their owner has returned or was renamed.
-    pub resumed: Vec<Serial>,
-    /// The tokens that stay suspended, because they may be someone else's or also work outside the caller's realms.
-    pub suspended: Vec<Serial>,
-}
-
 impl Request for SetBlocked {
-    type Reply = BlockSummary;
+    type Reply = UserBlock;
     /// Cached logins are found by a scan.
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -56,7 +41,7 @@ impl Request for SetBlocked {
         Some(queue_key(&self.user, None))
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<BlockSummary, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<UserBlock, Stop> {
         // The cache may still have a former holder of the login.
         let identified = cx.uncached(|cx| identify_user(cx, &self.user))?;
         let identified = if self.is_blocked { or_last_known(cx, identified) } else { identified };
@@ -68,7 +53,7 @@ impl Request for SetBlocked {
         )?;
         let is_present = !identified.is_unmatched();
         let user = self.find_user(cx, identified)?;
-        let (has_changed, (resumed, suspended)) = match self.is_blocked {
+        let (has_changed, (resumed_tokens, suspended_tokens)) = match self.is_blocked {
             true => (add_block(cx, &user)?, Default::default()),
             false => {
                 let serials = if is_present { tokens_of(cx, &user) } else { Vec::new() };
@@ -87,15 +72,14 @@ impl Request for SetBlocked {
         let also_realms = self.extend_to(cx, &user, &other_realms)?;
         other_realms.retain(|realm| !also_realms.contains(realm));
         cx.audit.success = true;
-        let has_changed = has_changed || !resumed.is_empty() || !also_realms.is_empty();
-        Ok(BlockSummary {
-            login: user.login,
-            realm: user.realm,
-            has_changed,
-            also_realms,
-            other_realms,
-            resumed,
-            suspended,
+        Ok(UserBlock {
+            user: user.login,
+            realm: user.realm.to_string(),
+            changed: has_changed || !resumed_tokens.is_empty() || !also_realms.is_empty(),
+            also_realms: also_realms.iter().map(ToString::to_string).collect(),
+            other_realms: other_realms.iter().map(ToString::to_string).collect(),
+            resumed_tokens,
+            suspended_tokens,
         })
     }
 }
@@ -193,13 +177,14 @@ fn may_have_been(cx: &mut Context<'_>, user: &KnownUser, login: &str) -> Result<
         || cx.uncached(|cx| user_by_login(cx, &user.owner.resolver, login))? == UserLookup::Absent)
 }
 
-/// Returns the tokens that work again, and those that stay suspended.
+/// Returns the tokens that work again, and those that stay suspended because they may be someone else's or also work
+/// outside the caller's realms.
 fn resume_tokens(
     cx: &mut Context<'_>,
     user: &KnownUser,
     serials: Vec<Serial>,
     same_as: Option<&str>,
-) -> Result<(Vec<Serial>, Vec<Serial>), Stop> {
+) -> Result<(Vec<String>, Vec<String>), Stop> {
     let (mut resumed, mut suspended) = (Vec::new(), Vec::new());
     for serial in serials {
         let Some(found) = departure::find(cx, &serial, Some(&user.entry)) else { continue };
@@ -213,9 +198,9 @@ fn resume_tokens(
             departure::end(cx, &serial);
             record_token_login(cx, &serial, &user.login);
             cx.note(&format!("token {serial} is no longer suspended"));
-            resumed.push(serial);
+            resumed.push(serial.to_string());
         } else {
-            suspended.push(serial);
+            suspended.push(serial.to_string());
         }
     }
     Ok((resumed, suspended))

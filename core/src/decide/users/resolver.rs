@@ -11,6 +11,7 @@ mod parameters;
 mod replace;
 mod save;
 
+pub use tessera_proto::{ReplaceResolver, ResolverReplacement};
 use tessera_texts::text;
 
 use crate::configuration::fields::resolver::implied_values;
@@ -35,7 +36,7 @@ pub(crate) use self::draft_test::draft_resolver;
 pub use self::draft_test::{TestDraftConnection, TestResolverDraft, UserSample};
 pub use self::import_users::{ImportUsers, stored_users};
 pub use self::migrate_tokens::{MigrateResolver, MigrationSummary};
-pub use self::replace::{Difference, ReplaceResolver, Replacement};
+
 pub use self::save::SetResolver;
 pub(crate) use self::save::check_loadable;
 

@@ -14,7 +14,10 @@ fn a_file_or_its_export_applied_again_writes_nothing() {
     }
     for document in [site(), export(&mut state)] {
         let decision = state.decide(&pruning(&document));
-        assert_eq!(decision.reply.unwrap(), ChangeReport { version: 1, items: vec![], warnings: vec![] });
+        assert_eq!(
+            decision.reply.unwrap(),
+            ConfigReport { dry_run: false, version: 1, items: vec![], warnings: vec![], impact: None }
+        );
         assert_eq!(decision.txn.writes, []);
     }
 }

@@ -34,7 +34,8 @@ fn single_calls_are_recorded_unless_they_change_nothing() {
     );
     assert_eq!(diff(&mut state, 2, 1), ["settings.DefaultOtpLen value: 8 > 6"]);
     for (before, version, has_more) in [(None, 4, true), (Some(4), 2, false)] {
-        let page = state.run(&ListConfigHistory { item: Some("otplen".into()), before, limit: 1 }).unwrap();
+        let page =
+            state.run(&GetConfigHistory { item: Some("otplen".into()), before, limit: Some(1) }).unwrap();
         assert_eq!((page.changes[0].version, page.has_more), (version, has_more));
     }
     assert!(state.run(&DiffConfig { from: Some(u64::MAX), to: None }).is_err());

@@ -2,8 +2,8 @@
 
 use tessera_core::decide::admins::api_key::{DeclareApiKey, VerifiedApiKey};
 use tessera_core::decide::admins::local_accounts::AddAdmin;
-use tessera_core::decide::admins::roles::{HolderParams, ListRoles, RoleParams, SetRole};
-use tessera_core::decide::config::ExportShortConfig;
+use tessera_core::decide::admins::roles::{ListRoles, RoleHolder, RoleParams, SetRole};
+use tessera_core::decide::config::ExportConfig;
 use tessera_core::decide::system::applications::{AddApplicationKey, RevokeApplicationKey};
 use tessera_core::decide::system::self_enrollment::{GetSelfEnrollment, SetSelfEnrollment};
 
@@ -88,7 +88,7 @@ fn guide_site() -> TestState {
 }
 
 fn short(state: &mut TestState) -> Value {
-    state.run(&ExportShortConfig).unwrap()
+    state.run(&ExportConfig { short: true }).unwrap()
 }
 
 fn roles(state: &mut TestState) -> Vec<String> {
@@ -300,7 +300,7 @@ fn pruning_removes_roles_only_if_the_file_has_some_and_keeps_an_owner() {
 fn a_limited_administrator_can_apply_an_export_but_not_change_its_roles() {
     let mut state = guide_site();
     state.run(&AddAdmin { login: Some("eve".into()), password: Some(PASSWORD.into()) }).unwrap();
-    let holder = HolderParams { username: Some("eve".into()), ..HolderParams::default() };
+    let holder = RoleHolder { username: Some("eve".into()), ..RoleHolder::default() };
     state.run(&SetRole { holder, role: RoleParams { name: Some("helpdesk".into()), realms: None } }).unwrap();
     let writer = json!({ "scope": "system", "action": "read, write", "user": "eve", "realm": "*" });
     apply(&mut state, &json!({ "policies": { "eve": writer } })).unwrap();
@@ -331,7 +331,7 @@ fn edited_policies_of_roles_and_of_the_portal_stay_policies() {
     exported["self_enrollment"]["mode"] = json!("invite-only");
     assert_eq!(apply(&mut state, &exported).unwrap().items.len(), 1);
     let portal = state.run(&GetSelfEnrollment).unwrap();
-    assert!(portal.has_portal && !portal.is_enabled);
+    assert!(portal.portal && !portal.enabled);
 }
 
 #[test]
@@ -340,7 +340,7 @@ fn a_file_never_revives_a_revoked_key() {
     let keys = |state: &TestState| {
         Configuration::load(state).applications[&"ssh".into()].record.connection.keys.len()
     };
-    let add = |key: Option<&str>| AddApplicationKey { name: "ssh".into(), key: key.map(SecretText::from) };
+    let add = |key: Option<&str>| AddApplicationKey { name: "ssh".into(), secret: key.map(SecretText::from) };
     assert!(state.run(&add(Some(SECRET))).unwrap_err().to_string().contains("already"));
     let second = state.run(&add(None)).unwrap().id;
     assert_eq!(apply(&mut state, &file).unwrap().items, []);

@@ -8,7 +8,7 @@ use tessera_core::decide::migration::outcome::Outcome as Migrated;
 use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome};
 use tessera_core::decide::tokens::lifecycle::{Assign, Unassign};
 use tessera_core::decide::tokens::set_properties::TokenProperty;
-use tessera_core::decide::undo::purge::Purge;
+use tessera_core::decide::undo::purge::PurgeToken;
 use tessera_core::import::google_authenticator;
 use tessera_core::record::Key;
 use tessera_core::state::StateRead as _;
@@ -73,7 +73,7 @@ fn the_qr_code_of_a_reused_key_starts_at_the_stored_counter() {
 #[test]
 fn a_counter_outlives_its_token_and_the_cluster_key() {
     let mut site = used_fob();
-    site.state.run(&Purge { serial: some_string("FOB") }).unwrap();
+    site.state.run(&PurgeToken { serial: "FOB".to_owned() }).unwrap();
     site.rotate_cluster_key(vec![Key::ClusterSecret("used-otps".into())]);
     site.state.now = site.state.now.plus_seconds(400 * 86_400);
     site.init(&token("FOB", KEY, "")).unwrap();

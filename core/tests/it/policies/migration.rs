@@ -9,12 +9,12 @@ use serde_json::{Value, json};
 use tessera_core::decide::cluster::bootstrap::Bootstrap;
 use tessera_core::decide::cluster::key_rotation::{Reseal, SwitchKey};
 use tessera_core::decide::migration::outcome::Outcome;
-use tessera_core::decide::migration::progress::{GetStatus, Status};
 use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::decide::migration::tokens::MigrateTokens;
 use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use tessera_core::record::Key;
 use tessera_core::secret::{KeyId, Keyring};
+use tessera_proto::migration::{GetMigrationStatus, MigrationStatus};
 
 use super::site::Site;
 use crate::state::slow_hash;
@@ -65,8 +65,8 @@ impl Site {
             .insert(0, (Question::ForwardLogin { servers, login: Box::new(login) }, Answer::Remote(reply)));
     }
 
-    fn migration_status(&mut self) -> Status {
-        self.state.run(&GetStatus).unwrap()
+    fn migration_status(&mut self) -> MigrationStatus {
+        self.state.run(&GetMigrationStatus).unwrap()
     }
 
     /// Rotates the cluster key for these records and destroys the old key.

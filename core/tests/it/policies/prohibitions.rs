@@ -1,6 +1,6 @@
 //! False values: where they prohibit, where they change nothing, and whether the explanations agree.
 
-use tessera_core::decide::config::{ChangeOptions, ListConfigHistory, RollbackConfig, RollbackTarget};
+use tessera_core::decide::config::{ChangeOptions, GetConfigHistory, RollbackConfig, RollbackTarget};
 use tessera_core::decide::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::selfservice::account::ShowAccount;
@@ -205,7 +205,7 @@ fn allow_list_that_leaves_out_the_caller_gets_a_warning() {
     site.policy(list.name("other").user("nobody")).policy(list.user("superadmin"));
     let deleted = vec!["allow".to_owned()];
     assert!(warns(&mut site, PreviewLostRights { deleted, ..PreviewLostRights::default() }));
-    let target = RollbackTarget::Undo(site.state.run(&ListConfigHistory::default()).unwrap().current);
+    let target = RollbackTarget::Undo(site.state.run(&GetConfigHistory::default()).unwrap().current);
     let report = site.state.run(&RollbackConfig { target, options: ChangeOptions::default() }).unwrap();
     assert!(report.warnings.iter().any(|warning| warning.contains("from signing in")));
 }
@@ -217,7 +217,7 @@ fn restored_prohibition_follows_a_resolver_that_was_renamed_meanwhile() {
         .state
         .run(&DelPolicy { name: some_string("deny"), enforce: false })
         .unwrap();
-    let target = RollbackTarget::Undo(site.state.run(&ListConfigHistory::default()).unwrap().current);
+    let target = RollbackTarget::Undo(site.state.run(&GetConfigHistory::default()).unwrap().current);
     site.rename_resolver("res1", "staff").check("hans", &pin_and_otp(0), true);
     site.state.run(&RollbackConfig { target, options: ChangeOptions::default() }).unwrap();
     site.check("hans", &pin_and_otp(1), false);

@@ -34,7 +34,7 @@ fn cluster_with_member_of_role() -> TestState {
         .insert("memberOf".into(), vec![it.full_name.to_string()]);
     state.add_user("staff", "dave", "u4");
     assign(&mut state, &user("dave"), "auditor", "*").unwrap();
-    state.run(&RemoveRole((&user("dave")).into())).unwrap();
+    state.run(&RemoveRole { holder: (&user("dave")).into() }).unwrap();
     let name = Some("role_helpdesk_it_admin_63a55dbfe1f9".to_owned());
     state
         .run(&SetPolicy { name, ..policy("admin", "show", "*.staff:#memberOf == cn=it,dc=example") })
@@ -71,7 +71,7 @@ fn a_role_is_removed_by_any_name_of_its_group() {
     {
         let mut state = cluster();
         assign(&mut state, &group(GROUP), "auditor", "*").unwrap();
-        let remove = RemoveRole((&group(name)).into());
+        let remove = RemoveRole { holder: (&group(name)).into() };
         if needs_directory {
             state.unavailable_resolvers.insert(TestState::spec("staff"));
             assert_fails(state.run(&remove), "failed to look up");
@@ -91,9 +91,9 @@ fn namesakes_with_roles_are_told_apart() {
         rename(&mut state, id, "desk");
         assign(&mut state, &group("desk"), "auditor", "*").unwrap().holder
     });
-    assert_fails(state.run(&RemoveRole((&group("desk")).into())), "use g1 or g2");
+    assert_fails(state.run(&RemoveRole { holder: (&group("desk")).into() }), "use g1 or g2");
     let [old, new] = holders;
-    assert_eq!(state.run(&RemoveRole((&old).into())), Ok(true));
+    assert_eq!(state.run(&RemoveRole { holder: (&old).into() }), Ok(true));
     assert_eq!(group_roles(&mut state), [(new, Role::Auditor)]);
 }
 

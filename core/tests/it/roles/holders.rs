@@ -35,7 +35,7 @@ fn bind_all(state: &mut TestState) -> Vec<bool> {
 }
 
 fn export(state: &mut TestState) -> ApplyConfig {
-    let document = serde_json::to_string(&state.run(&ExportConfig).unwrap()).unwrap();
+    let document = serde_json::to_string(&state.run(&ExportConfig { short: false }).unwrap()).unwrap();
     ApplyConfig { document: document.as_str().into(), ..ApplyConfig::default() }
 }
 
@@ -76,7 +76,7 @@ fn a_renamed_user_keeps_the_role_and_is_managed_under_the_new_login() {
     let mut state = renamed();
     assert_eq!(both(&mut state), [Some(true), None]);
     assert_eq!(state.run(&ListRoles).unwrap()[1].status, HolderStatus::Renamed("alicia".into()));
-    assert_eq!(state.run(&RemoveRole((&user("alicia")).into())), Ok(true));
+    assert_eq!(state.run(&RemoveRole { holder: (&user("alicia")).into() }), Ok(true));
     assert_eq!(both(&mut state), [None, None]);
     for (login, expected) in [("alicia", [Some(false), None]), ("alice", [Some(true), Some(false)])] {
         let mut state = renamed();
@@ -112,7 +112,7 @@ fn a_file_or_a_rollback_restores_a_role_only_for_its_original_holder() {
             })
             .unwrap();
         assert_eq!(is_owner(&mut state, "alice"), expected.then_some(true));
-        state.run(&RemoveRole((&user("alice")).into())).unwrap();
+        state.run(&RemoveRole { holder: (&user("alice")).into() }).unwrap();
         state.run(&file).unwrap();
         assert!(bind_all(&mut state).is_empty());
         assert_eq!(is_owner(&mut state, "alice"), expected.then_some(true));
@@ -135,7 +135,7 @@ fn a_renamed_resolver_keeps_its_bindings() {
 #[test]
 fn recreated_administrators_and_api_keys_inherit_nothing() {
     let mut state = cluster();
-    let create = CreateApiKey { name: Some("robot".into()), scopes: vec!["admin".into()], lifetime: None };
+    let create = CreateApiKey { name: "robot".into(), scope: vec!["admin".into()], lifetime: None };
     add(&mut state, "eve", role("owner", "*")).unwrap();
     enroll(&mut state, "E", "eve@linotp_admins").unwrap();
     state.run(&create).unwrap();

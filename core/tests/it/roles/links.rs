@@ -89,9 +89,8 @@ fn a_link_follows_its_administrators_directory_account() {
 
 #[test]
 fn a_link_ends_with_its_api_key() {
-    let create =
-        |lifetime| CreateApiKey { name: Some("hr".to_owned()), scopes: vec!["admin".to_owned()], lifetime };
-    let revoke = RevokeApiKey { name: Some("hr".to_owned()) };
+    let create = |lifetime| CreateApiKey { name: "hr".to_owned(), scope: vec!["admin".to_owned()], lifetime };
+    let revoke = RevokeApiKey { name: "hr".to_owned() };
     for end in ["expired", "revoked", "recreated", "demoted"] {
         let mut state = cluster();
         state.set("selfservice.url", "https://otp.example.com");

@@ -3,7 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, RevokeApiKey};
+use tessera_core::decide::admins::api_key::ListApiKeys;
 use tessera_core::time::UnixMillis;
 use tessera_proto as proto;
 
@@ -20,13 +20,7 @@ pub(crate) async fn list(call: Call, _: proto::ListApiKeys) -> Result<Vec<proto:
     Ok(summaries.collect())
 }
 
-pub(crate) async fn create(call: Call, request: proto::CreateApiKey) -> Result<proto::NewApiKey, Failure> {
-    let proto::CreateApiKey { name, scope, lifetime } = request;
-    let new = call.run(CreateApiKey { name: Some(name), scopes: scope, lifetime }).await?;
-    Ok(proto::NewApiKey { key: new.key, expires: new.expires_at.map(UnixMillis::seconds) })
-}
-
 pub(crate) async fn revoke(call: Call, request: proto::RevokeApiKey) -> Result<Reply, Failure> {
-    let is_found = call.run(RevokeApiKey { name: Some(request.name) }).await?;
+    let is_found = call.run(request).await?;
     Ok(reply::value_or_not_found(is_found, is_found, "API key", "name"))
 }

@@ -3,38 +3,32 @@
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::filled;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::roles::{
-    HolderParams, HolderStatus, ListRoles, RemoveRole, RoleEntry, RoleParams, SetRole,
+    HolderStatus, ListRoles, RoleEntry, RoleHolder, RoleParams, SetRole,
 };
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 use tessera_proto as proto;
 
 use crate::linotp::admin::invite::token_link;
 fn assignment(entry: RoleEntry) -> proto::RoleAssignment {
-    let HolderParams { username, group, resolver, api_key } = HolderParams::from(&entry.holder);
+    let mut holder = RoleHolder::from(&entry.holder);
     let (holder_status, renamed_to) = match entry.status {
         HolderStatus::Present => ("present", None),
         HolderStatus::Renamed(login) => ("renamed", Some(login)),
         HolderStatus::Gone => ("gone", None),
         HolderStatus::Unknown => ("unknown", None),
     };
-    let group = group.map(|_| entry.holder.name().to_owned());
+    holder.group = holder.group.map(|_| entry.holder.name().to_owned());
     proto::RoleAssignment {
         holder_status: holder_status.to_owned(),
         renamed_to,
-        holder: proto::RoleHolder { username, group, resolver, api_key },
+        holder,
         role: entry.role.name().to_owned(),
         realms: entry.realms.iter().map(ToString::to_string).collect(),
         modified: entry.is_modified,
         other_policies: entry.other_policies.iter().map(ToString::to_string).collect(),
     }
-}
-
-fn holder(proto::RoleHolder { username, group, resolver, api_key }: proto::RoleHolder) -> HolderParams {
-    let [username, group, resolver, api_key] = [username, group, resolver, api_key].map(filled);
-    HolderParams { username, group, resolver, api_key }
 }
 
 pub(crate) async fn list(call: Call, _: proto::ListRoles) -> Result<Vec<proto::RoleAssignment>, Failure> {
@@ -44,8 +38,8 @@ pub(crate) async fn list(call: Call, _: proto::ListRoles) -> Result<Vec<proto::R
 
 pub(crate) async fn set(call: Call, request: proto::SetRole) -> Result<Reply, Failure> {
     let role = RoleParams { name: Some(request.role.name().to_owned()), realms: request.realms };
-    let entry = call.run(SetRole { holder: holder(request.holder), role }).await?;
-    let holder = HolderParams::from(&entry.holder);
+    let entry = call.run(SetRole { holder: request.holder, role }).await?;
+    let holder = RoleHolder::from(&entry.holder);
     reply_with_link(&call, assignment(entry), holder).await
 }
 
@@ -53,12 +47,8 @@ pub(crate) async fn set(call: Call, request: proto::SetRole) -> Result<Reply, Fa
 pub(super) async fn reply_with_link(
     call: &Call,
     value: impl Serialize,
-    holder: HolderParams,
+    holder: RoleHolder,
 ) -> Result<Reply, Failure> {
     let invitation = call.run_as_action("admin/invite", InviteAdmin(holder)).await?;
     Ok(reply::success(value, 1, invitation.as_ref().map(token_link)))
-}
-
-pub(crate) async fn remove(call: Call, request: proto::RemoveRole) -> Result<bool, Failure> {
-    call.run(RemoveRole(holder(request.holder))).await
 }

@@ -2,7 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_core::decide::oidc::signing_keys::{KeyPhase, KeySchedule, ListSigningKeys, RotateSigningKeys};
+use tessera_core::decide::oidc::signing_keys::{KeySchedule, ListSigningKeys, RotateSigningKeys};
 use tessera_core::time::UnixMillis;
 use tessera_node::id_tokens::generate_keys;
 use tessera_proto as proto;
@@ -23,12 +23,7 @@ fn render(keys: Vec<KeySchedule>) -> Vec<proto::SigningKey> {
     let view = |key: KeySchedule| proto::SigningKey {
         id: key.id.into(),
         algorithm: key.algorithm.name().to_owned(),
-        state: match key.phase {
-            KeyPhase::Pending => "pending",
-            KeyPhase::Active => "active",
-            KeyPhase::Retired => "retired",
-        }
-        .to_owned(),
+        state: key.phase.name().to_owned(),
         signs_from: key.signs_from.seconds(),
         published_until: key.published_until.map(UnixMillis::seconds),
     };

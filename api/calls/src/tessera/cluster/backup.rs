@@ -5,7 +5,6 @@
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use tessera_proto as proto;
 
 use bytes::Bytes;
 use http::HeaderValue;
@@ -14,7 +13,6 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::cluster::backup_audit::ConfirmBackup;
 use tessera_node::backup::{BackupStream, StartBackupError};
 
 /// The content type; readers also recognise the archive by its first bytes.
@@ -33,11 +31,6 @@ pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {
         Err(StartBackupError::Refused(refusal)) => Err(Failure::Unaudited(refusal)),
         Err(StartBackupError::Run(error)) => Err(Failure::Run(error)),
     }
-}
-
-pub(crate) async fn mark_verified(call: Call, _: proto::ConfirmBackup) -> Result<bool, Failure> {
-    call.run(ConfirmBackup).await?;
-    Ok(true)
 }
 
 struct BackupBody(BackupStream);

@@ -8,13 +8,14 @@ use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
 };
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
-use tessera_core::decide::admins::roles::{HolderParams, ListRoles, RemoveRole, SetRole};
+use tessera_core::decide::admins::roles::{ListRoles, RemoveRole, RoleHolder, SetRole};
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::FindUsers;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::{Administrator, Caller};
+use tessera_core::policy::role::Holder;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use tessera_core::user::{RealmName, ResolverSpec};
 use tessera_texts::text;
@@ -67,9 +68,7 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             let account = AddAdmin { login: login.clone(), password };
             call.run_as_action("admins/add", AddAdminWithRole { account, role, password_only: false })
                 .await?;
-            if let Some(page) =
-                invite(call, HolderParams { username: login, ..HolderParams::default() }).await?
-            {
+            if let Some(page) = invite(call, RoleHolder { username: login, ..RoleHolder::default() }).await? {
                 return Ok(page);
             }
             "create"
@@ -98,9 +97,9 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
 
 async fn change_role(call: &Call, action: &str, form: RoleForm) -> Result<Reply, Failure> {
     let language = call.page_request.language;
-    let subject = holder_label(language, &form.holder.parse()?);
+    let subject = holder_label(language, &Holder::try_from(&form.holder)?);
     let action = if action == "remove-role" {
-        let submission = Editor::open(call).policy_submission(RemoveRole(form.holder));
+        let submission = Editor::open(call).policy_submission(RemoveRole { holder: form.holder });
         call.run_as_action("admins/roles/remove", submission).await?;
         "no-role"
     } else {
@@ -117,7 +116,7 @@ async fn change_role(call: &Call, action: &str, form: RoleForm) -> Result<Reply,
 }
 
 /// Returns the page with the enrollment link, if the new administrator needs one.
-async fn invite(call: &Call, holder: HolderParams) -> Result<Option<Reply>, Failure> {
+async fn invite(call: &Call, holder: RoleHolder) -> Result<Option<Reply>, Failure> {
     let Some(invitation) = call.run_as_action("admin/invite", InviteAdmin(holder)).await? else {
         return Ok(None);
     };
@@ -171,7 +170,7 @@ async fn render_page(
     if dialog == "directory" {
         form.groups = GroupPicker::load(call, "").await;
     }
-    let holder = form.holder.parse().ok().filter(|_| problem.is_none());
+    let holder = Holder::try_from(&form.holder).ok().filter(|_| problem.is_none());
     if let Some(entry) = roles.iter().find(|entry| Some(&entry.holder) == holder.as_ref()) {
         form.preselect(entry);
     }

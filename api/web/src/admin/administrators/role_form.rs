@@ -3,7 +3,7 @@
 use maud::{Html, html};
 use tessera_api_http::params::Params;
 use tessera_core::configuration::Configuration;
-use tessera_core::decide::admins::roles::{HolderParams, RoleEntry, RoleParams};
+use tessera_core::decide::admins::roles::{RoleEntry, RoleHolder, RoleParams};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::role::Role;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
@@ -18,7 +18,7 @@ const ALL_REALMS: &str = "*";
 
 #[derive(Clone, Debug)]
 pub(crate) struct RoleForm {
-    pub(super) holder: HolderParams,
+    pub(super) holder: RoleHolder,
     pub(super) groups: GroupPicker,
     role: Option<Role>,
     realms: Vec<String>,
@@ -32,7 +32,7 @@ impl RoleForm {
         let resolvers = configuration.resolvers.keys().map(ToString::to_string);
         Self {
             groups: GroupPicker::default(),
-            holder: HolderParams {
+            holder: RoleHolder {
                 username: params.get_owned("username"),
                 group: params.get_owned("group"),
                 resolver: params.get_owned("resolver"),
@@ -91,7 +91,7 @@ impl RoleForm {
     }
 
     pub(super) fn directory_fields(&self, language: Language) -> Html {
-        let HolderParams { username, group, resolver, .. } = &self.holder;
+        let RoleHolder { username, group, resolver, .. } = &self.holder;
         let options: Vec<(&str, &str)> =
             self.available_resolvers.iter().map(|name| (&**name, &**name)).collect();
         let alternative = language.say(msg::admin_for_single_user_instead);

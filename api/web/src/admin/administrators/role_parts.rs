@@ -1,7 +1,7 @@
 //! Renders the summary of an assigned role, and the button that changes it.
 
 use maud::{Html, html};
-use tessera_core::decide::admins::roles::{HolderParams, HolderStatus, RoleEntry};
+use tessera_core::decide::admins::roles::{HolderStatus, RoleEntry, RoleHolder};
 use tessera_core::policy::role::Holder;
 use tessera_texts::{Language, msg, say};
 
@@ -12,7 +12,7 @@ use crate::components::role::role_label;
 use crate::components::status::StatusStyle;
 
 pub(super) fn parameters(holder: &Holder) -> impl Iterator<Item = (&'static str, String)> {
-    let HolderParams { username, group, resolver, api_key } = holder.into();
+    let RoleHolder { username, group, resolver, api_key } = holder.into();
     let all = [("username", username), ("group", group), ("resolver", resolver), ("api_key", api_key)];
     all.into_iter().filter_map(|(name, value)| Some((name, value?)))
 }

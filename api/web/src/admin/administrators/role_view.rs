@@ -77,7 +77,7 @@ impl AdministratorsPage<'_> {
     }
 
     pub(super) fn change_role_dialog(&self) -> Html {
-        let holder = self.form.holder.parse().ok();
+        let holder = Holder::try_from(&self.form.holder).ok();
         let local = self.local_admins.iter().find(|local| holder == Some(Holder::Local(local.login.clone())));
         // Accept only an existing administrator or role holder, so that a crafted link cannot prefill the dialog with
         // an arbitrary name.

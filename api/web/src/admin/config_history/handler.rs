@@ -5,7 +5,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::config_params::{audit_action, rollback_target};
 use tessera_api_ops::impact;
-use tessera_core::decide::config::{ChangeOptions, DiffConfig, ListConfigHistory, RollbackConfig};
+use tessera_core::decide::config::{ChangeOptions, DiffConfig, GetConfigHistory, RollbackConfig};
 use tessera_texts::msg;
 
 use super::view::{self, diff_title, rollback_title};
@@ -20,10 +20,10 @@ const PAGE_SIZE: usize = 30;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;
-    let request = ListConfigHistory {
+    let request = GetConfigHistory {
         item: call.params.get_owned("item"),
         before: call.params.number("before")?,
-        limit: PAGE_SIZE,
+        limit: Some(PAGE_SIZE),
     };
     let page = call.run_as_action("system/config/history", request).await?;
     let content = view::list(&ctx, &page, call.params.text("item").unwrap_or_default());

@@ -3,7 +3,7 @@
 use maud::{Html, html};
 use tessera_api_ops::audit::labels::action_label;
 use tessera_core::decide::config::{
-    ChangeReport, ChangeSummary, ConfigDiff, HistoryPage, ItemDiff, Operation, RollbackTarget,
+    ChangeSummary, ConfigDiff, ConfigItemDiff, ConfigReport, HistoryPage, Operation, RollbackTarget,
 };
 use tessera_core::decide::impact::Impact;
 use tessera_texts::{Language, msg, say};
@@ -107,7 +107,7 @@ pub(super) fn diff(ctx: &AdminContext, diff: &ConfigDiff) -> Html {
 pub(super) fn rollback(
     ctx: &AdminContext,
     target: RollbackTarget,
-    preview: &Result<(Option<Impact>, ChangeReport), String>,
+    preview: &Result<(Option<Impact>, ConfigReport), String>,
 ) -> Html {
     let content = match preview {
         Ok((found, report)) => html! {
@@ -126,7 +126,7 @@ pub(super) fn rollback(
     subpage(ctx, &rollback_title(ctx.language, target), &content)
 }
 
-fn confirmation(ctx: &AdminContext, target: RollbackTarget, report: &ChangeReport) -> Html {
+fn confirmation(ctx: &AdminContext, target: RollbackTarget, report: &ConfigReport) -> Html {
     let (name, number) = match target {
         RollbackTarget::Version(version) => ("version", version),
         RollbackTarget::Undo(version) => ("undo", version),
@@ -147,11 +147,11 @@ fn subpage(ctx: &AdminContext, title: &str, content: &Html) -> Html {
     html! { div.work.person.settings { (breadcrumbs(&parents, "")) div.head { h1 { (title) } } (content) } }
 }
 
-fn items(ctx: &AdminContext, items: &[ItemDiff]) -> Html {
-    let operation = |item: &ItemDiff| match item.operation {
-        Operation::Added => ctx.say(msg::history_added),
-        Operation::Changed => ctx.say(msg::common_changed),
-        Operation::Removed => ctx.say(msg::history_removed),
+fn items(ctx: &AdminContext, items: &[ConfigItemDiff]) -> Html {
+    let operation = |item: &ConfigItemDiff| match Operation::named(&item.operation) {
+        Some(Operation::Added) => ctx.say(msg::history_added),
+        Some(Operation::Changed) | None => ctx.say(msg::common_changed),
+        Some(Operation::Removed) => ctx.say(msg::history_removed),
     };
     html! {
         @if items.is_empty() { p { (ctx.say(msg::history_there_no_differences)) } }

@@ -4,7 +4,7 @@ use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::users::resolver::{ReplaceResolver, Replacement};
+use tessera_core::decide::users::resolver::{ReplaceResolver, ResolverReplacement};
 use tessera_texts::{Language, msg, say};
 
 use super::view::resolver_url;
@@ -23,7 +23,7 @@ pub(super) async fn page(
 ) -> Result<Reply, Failure> {
     let (new, language) = (call.params.get_owned("to").unwrap_or_default(), ctx.language);
     let force = call.params.flag("force")? == Some(true);
-    let request = ReplaceResolver { from: Some(old.to_owned()), to: Some(new.clone()), dry_run, force };
+    let request = ReplaceResolver { from: old.to_owned(), to: new.clone(), dry_run, force };
     let result = call.run_as_action("tools/replace_resolver", request).await?;
     let title = match dry_run {
         true => say!(language, resolver_replace_old_with_new, old, new),
@@ -33,7 +33,7 @@ pub(super) async fn page(
         (report(language, &result))
         @if dry_run {
             (hidden_input("to", &new))
-            @if result.objection().is_some() {
+            @if result.objection.is_some() {
                 label.tick {
                     input type="checkbox" name="force" value="true" required;
                     span { (language.say(msg::resolver_replace_in_spite_these)) }
@@ -48,25 +48,21 @@ pub(super) async fn page(
     Ok(ctx.page(&title, &html! { div.work.undo { h1 { (title) } (form) } }, None))
 }
 
-fn report(language: Language, result: &Replacement) -> Html {
+fn report(language: Language, result: &ResolverReplacement) -> Html {
     let logins = |wanted: bool| -> Vec<String> {
-        result
-            .unmatched_users
-            .iter()
-            .filter(|(_, has_tokens)| *has_tokens == wanted)
-            .map(|(login, _)| login.clone())
-            .collect()
+        let users = result.unmatched_users.iter().filter(|user| user.has_tokens == wanted);
+        users.map(|user| user.login.clone()).collect()
     };
-    let realms = result.realms.iter().map(ToString::to_string).collect();
+
     let groups: Vec<_> =
-        result.unmatched_groups.iter().map(|(group, user)| format!("{group} ({user})")).collect();
+        result.unmatched_groups.iter().map(|one| format!("{} ({})", one.group, one.used_by)).collect();
     let differences = result
         .differences
         .iter()
         .map(|one| format!("{} ({}: {})", one.subject, one.users, one.examples.join(", ")))
         .collect();
     let changed = [
-        (language.say(msg::common_realms), &realms),
+        (language.say(msg::common_realms), &result.realms),
         (language.say(msg::common_applications), &result.applications),
         (language.say(msg::common_policies), &result.policies),
         (language.say(msg::common_roles), &result.roles),

@@ -4,6 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use tessera_proto::ListRoles;
+
 use super::holder_status::{HolderStatus, holder_statuses};
 use crate::context::{Context, Request};
 use crate::decide::rights::grants::matching_policies;
@@ -15,9 +17,6 @@ use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::resolver::roster::MEMBER_OF;
 use crate::user::group::Group;
 use crate::user::{PolicyName, RealmName, UserEntry};
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ListRoles;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoleEntry {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use tessera_proto::RoleHolder;
 use tessera_texts::{Text, text};
 
 use crate::configuration::Configuration;
@@ -22,16 +23,6 @@ pub struct RoleParams {
     pub name: Option<String>,
     /// Realm names or comma-separated lists of them. `None` or `*` means all realms.
     pub realms: Option<Vec<String>>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct HolderParams {
-    /// A local administrator or, with `resolver`, a directory user. `*` selects all users of the resolver.
-    pub username: Option<String>,
-    /// A name, a DN or an ID, or the user column of the group's role.
-    pub group: Option<String>,
-    pub resolver: Option<String>,
-    pub api_key: Option<String>,
 }
 
 impl RoleParams {
@@ -61,7 +52,7 @@ impl RoleParams {
     }
 }
 
-impl From<&Holder> for HolderParams {
+impl From<&Holder> for RoleHolder {
     fn from(holder: &Holder) -> Self {
         let name = Some(holder.name().to_owned());
         let params = Self { resolver: holder.directory().map(str::to_owned), ..Self::default() };
@@ -86,14 +77,16 @@ fn read_name(parameter: &str, value: Option<&str>) -> Result<Option<String>, Ref
     Ok((!name.is_empty()).then(|| name.to_owned()))
 }
 
-impl HolderParams {
-    /// Returns the holder without checking that it exists.
-    pub fn parse(&self) -> Result<Holder, Refusal> {
+/// Does not check that the holder exists. A group may also be given as the user column of its role.
+impl TryFrom<&RoleHolder> for Holder {
+    type Error = Refusal;
+
+    fn try_from(sent: &RoleHolder) -> Result<Self, Refusal> {
         let resolver =
-            read_name("resolver", self.resolver.as_deref())?.filter(|name| name != LOCAL_ADMIN_RESOLVER);
-        let username = read_name("username", self.username.as_deref())?;
-        let group = read_name("group", self.group.as_deref())?;
-        match (username, group, read_name("api_key", self.api_key.as_deref())?, resolver) {
+            read_name("resolver", sent.resolver.as_deref())?.filter(|name| name != LOCAL_ADMIN_RESOLVER);
+        let username = read_name("username", sent.username.as_deref())?;
+        let group = read_name("group", sent.group.as_deref())?;
+        match (username, group, read_name("api_key", sent.api_key.as_deref())?, resolver) {
             (Some(login), None, None, None) => Ok(Holder::Local(login)),
             (Some(login), None, None, Some(resolver)) if login == ALL_USERS => Ok(Holder::Resolver(resolver)),
             (Some(login), None, None, Some(resolver)) => Ok(Holder::User { resolver, login }),
@@ -108,43 +101,44 @@ impl HolderParams {
             _ => Err(Refusal::Invalid(text!(error_specify_exactly_one_user))),
         }
     }
+}
 
-    /// Returns the holder, with a username spelled as in its resolver, and a directory user's entry. Fails if the holder
-    /// does not exist, but does not look up a group.
-    pub(super) fn find(&self, cx: &mut Context<'_>) -> Result<(Holder, Option<Arc<UserEntry>>), Stop> {
-        let configuration = cx.view.configuration();
-        let mut holder = self.parse()?;
-        let mut user = None;
-        let exists = match &mut holder {
-            Holder::Local(_) | Holder::ApiKey(_) => {
-                holder.account_key().is_some_and(|key| cx.view.get(&key).is_some())
-            }
-            Holder::Resolver(resolver) | Holder::Group { resolver, .. } => {
-                find_resolver(&configuration, resolver).map(|_| true)?
-            }
-            Holder::User { resolver, login } => {
-                match user_by_login(cx, &find_resolver(&configuration, resolver)?, login)? {
-                    UserLookup::Entry(entry) => {
-                        login.clone_from(&entry.login);
-                        user = Some(entry);
-                        !login.is_empty()
-                    }
-                    UserLookup::Absent => false,
-                    UserLookup::Unavailable(_) => {
-                        return Err(Refusal::Unavailable(text!(
-                            error_resolver_resolver_unavailable,
-                            resolver
-                        ))
-                        .into());
-                    }
+/// Returns the holder, with a username spelled as in its resolver, and a directory user's entry. Fails if the holder
+/// does not exist, but does not look up a group.
+pub(super) fn find_holder(
+    cx: &mut Context<'_>,
+    sent: &RoleHolder,
+) -> Result<(Holder, Option<Arc<UserEntry>>), Stop> {
+    let configuration = cx.view.configuration();
+    let mut holder = Holder::try_from(sent)?;
+    let mut user = None;
+    let exists = match &mut holder {
+        Holder::Local(_) | Holder::ApiKey(_) => {
+            holder.account_key().is_some_and(|key| cx.view.get(&key).is_some())
+        }
+        Holder::Resolver(resolver) | Holder::Group { resolver, .. } => {
+            find_resolver(&configuration, resolver).map(|_| true)?
+        }
+        Holder::User { resolver, login } => {
+            match user_by_login(cx, &find_resolver(&configuration, resolver)?, login)? {
+                UserLookup::Entry(entry) => {
+                    login.clone_from(&entry.login);
+                    user = Some(entry);
+                    !login.is_empty()
+                }
+                UserLookup::Absent => false,
+                UserLookup::Unavailable(_) => {
+                    return Err(
+                        Refusal::Unavailable(text!(error_resolver_resolver_unavailable, resolver)).into()
+                    );
                 }
             }
-        };
-        if exists {
-            Ok((holder, user))
-        } else {
-            Err(Refusal::NotFound(text!(error_holder_not_found, holder)).into())
         }
+    };
+    if exists {
+        Ok((holder, user))
+    } else {
+        Err(Refusal::NotFound(text!(error_holder_not_found, holder)).into())
     }
 }
 

@@ -1,6 +1,7 @@
 //! Application keys. A rotation adds a second key, and revokes the first once every caller has the new one.
 
 use data_encoding::HEXLOWER;
+use tessera_proto::{AddApplicationKey, NewApplicationKey, RevokeApplicationKey, RevokedApplicationKey};
 use tessera_texts::text;
 
 use super::{conflict, find_application, put};
@@ -21,43 +22,22 @@ pub fn key_id(key: &ApplicationKeyV1) -> String {
     HEXLOWER.encode(&key.hash[..4])
 }
 
-#[derive(Clone, Debug, Default)]
-pub struct AddApplicationKey {
-    pub name: String,
-    /// Generated if `None`.
-    pub key: Option<SecretText>,
-}
-
-#[derive(Clone, Debug)]
-pub struct AddedKey {
-    pub id: String,
-    /// The key, if it was generated. It cannot be retrieved later.
-    pub key: Option<SecretText>,
-}
-
 impl Request for AddApplicationKey {
-    type Reply = AddedKey;
+    type Reply = NewApplicationKey;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<AddedKey, Stop> {
-        change_keys(cx, &self.name, |cx, connection| add(cx, connection, self.key.as_ref()))
+    fn decide(&self, cx: &mut Context<'_>) -> Result<NewApplicationKey, Stop> {
+        change_keys(cx, &self.name, |cx, connection| add(cx, connection, self.secret.as_ref()))
     }
 }
 
-#[derive(Clone, Debug, Default)]
-pub struct RevokeApplicationKey {
-    pub name: String,
-    /// Defaults to the older of two keys. The last key must be named, so that a repeated request cannot revoke it.
-    pub id: Option<String>,
-}
-
 impl Request for RevokeApplicationKey {
-    /// The ID of the revoked key.
-    type Reply = String;
+    type Reply = RevokedApplicationKey;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         change_keys(cx, &self.name, |cx, ConnectionV1 { keys, .. }| {
+            // The last key must be named, so that a repeated request cannot revoke it.
             if let (None, [only]) = (&self.id, keys.as_slice()) {
                 let problem = text!(error_key_only_only_one, only = key_id(only));
                 return Err(Refusal::Conflict(problem).about("id"));
@@ -67,7 +47,7 @@ impl Request for RevokeApplicationKey {
                 position.ok_or_else(|| Refusal::NotFound(text!(error_key_not_found)).about("id"))?;
             let id = key_id(&keys.remove(position));
             cx.note(&format!("key {id} revoked"));
-            Ok(id)
+            Ok(RevokedApplicationKey { id })
         })
     }
 }
@@ -100,7 +80,7 @@ pub(super) fn add(
     cx: &mut Context<'_>,
     connection: &mut ConnectionV1,
     supplied: Option<&SecretText>,
-) -> Result<AddedKey, Refusal> {
+) -> Result<NewApplicationKey, Refusal> {
     if connection.is_public() {
         return Err(Refusal::Conflict(text!(error_public_client_no_secret)));
     }
@@ -120,5 +100,5 @@ pub(super) fn add(
     let id = key_id(&stored);
     connection.keys.push(stored);
     cx.note(&format!("key {id} added"));
-    Ok(AddedKey { id, key: supplied.is_none().then_some(key) })
+    Ok(NewApplicationKey { id, key: supplied.is_none().then_some(key) })
 }

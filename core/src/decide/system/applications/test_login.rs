@@ -1,5 +1,6 @@
 //! An administrator's test login at an application.
 
+use tessera_proto::TestApplication;
 use tessera_texts::text;
 
 use super::find_application;
@@ -15,20 +16,10 @@ use crate::decide::system::radius_clients::TestRadiusClient;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::EntryPoint;
-use crate::secret::SecretText;
 use crate::user::TransactionId;
 
 /// Runs a real login as the application. Policies see its first address, or the administrator's if it has none.
 /// For OpenID Connect, it checks both factors at once, and issues no session or code.
-#[derive(Clone, Debug)]
-pub struct TestApplication {
-    pub name: String,
-    pub user: String,
-    pub pass: SecretText,
-    /// The challenge being answered.
-    pub state: Option<String>,
-}
-
 impl Request for TestApplication {
     /// The login result and the reason recorded in the audit log.
     type Reply = (Verdict, String);
@@ -48,9 +39,9 @@ impl Request for TestApplication {
             };
             let login = RadiusLogin {
                 radius_client: client.to_string(),
-                user: self.user.clone(),
-                password: Some(self.pass.clone()),
-                state: self.state.clone(),
+                user: self.login.user.clone(),
+                password: Some(self.login.pass.clone()),
+                state: self.login.state.clone(),
                 ..RadiusLogin::default()
             };
             return TestRadiusClient(login).decide(cx);
@@ -65,9 +56,9 @@ impl Request for TestApplication {
         cx.simulated_client = Some(address.unwrap_or_else(|| cx.facts.caller.client.as_str().to_owned()));
         cx.login.set_client(Some(LoginClient::Application(application)));
         let check = Check {
-            user: UserParams::login(&self.user),
-            pass: Some(self.pass.clone()),
-            transaction_id: self.state.clone(),
+            user: UserParams::login(&self.login.user),
+            pass: Some(self.login.pass.clone()),
+            transaction_id: self.login.state.clone(),
             source,
             ..Check::default()
         };

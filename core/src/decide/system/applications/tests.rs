@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::decide::config::{
-    ApplyConfig, ChangeOptions, ChangeReport, ExportConfig, RollbackConfig, RollbackTarget,
+    ApplyConfig, ChangeOptions, ConfigReport, ExportConfig, RollbackConfig, RollbackTarget,
 };
 use crate::decide::fixtures::{add_policy, add_token, as_root};
 use crate::decide::system::radius_clients::{RadiusDevice, RemoveRadiusClient, SetRadiusClient};
@@ -78,7 +78,7 @@ fn file(document: &Value) -> ApplyConfig {
     ApplyConfig { document: SecretText::new(document.to_string()), ..ApplyConfig::default() }
 }
 
-fn roll_back(state: &mut TestState, version: u64) -> Result<ChangeReport, Refusal> {
+fn roll_back(state: &mut TestState, version: u64) -> Result<ConfigReport, Refusal> {
     state.run(&RollbackConfig { target: RollbackTarget::Version(version), options: ChangeOptions::default() })
 }
 
@@ -198,7 +198,7 @@ fn own_rules_take_precedence_and_then_the_longest_prefix() {
     for (address, name) in [("10.0.0.1", "wiki"), ("10.1.0.1", "two"), ("10.1.0.2", "all")] {
         assert_eq!(configuration.application_at(address.parse().unwrap()).unwrap().name.as_str(), name);
     }
-    let exported = state.run(&ExportConfig).unwrap();
+    let exported = state.run(&ExportConfig { short: false }).unwrap();
     assert_eq!(
         exported["applications"]["all"],
         json!({ "type": "linotp", "enabled": true, "addresses": ["0.0.0.0/0"] })
@@ -240,8 +240,8 @@ fn a_radius_client_is_an_application_with_linotps_rules_until_it_gets_its_own() 
 fn a_revoked_key_never_comes_back() {
     let mut state = site();
     state.run(&ssh()).unwrap();
-    let stale = file(&state.run(&ExportConfig).unwrap());
-    let add = AddApplicationKey { name: "ssh".into(), key: None };
+    let stale = file(&state.run(&ExportConfig { short: false }).unwrap());
+    let add = AddApplicationKey { name: "ssh".into(), secret: None };
     let revoke = RevokeApplicationKey { name: "ssh".into(), id: None };
     let new = state.run(&add).unwrap().id;
     assert_fails(state.run(&add), "revoke one first");
@@ -282,7 +282,7 @@ fn a_removed_radius_client_leaves_its_application() {
         let vpn = SetApplication { otp_prompt: Some(prompts_for_otp), ..radius("vpn", "192.0.2.1") };
         state.run(&vpn).unwrap();
         let client = stored(&state, "vpn").connection.radius_clients[0].to_string();
-        state.run(&RemoveRadiusClient(client)).unwrap();
+        state.run(&RemoveRadiusClient { name: client }).unwrap();
         let after = stored(&state, "vpn");
         assert_eq!((after.connection.radius_clients.len(), after.prompts_for_otp), (0, prompts_for_otp));
     }
@@ -340,7 +340,7 @@ fn references_follow_renames_and_deletions() {
         ..SetResolver::default()
     };
     state.run(&rename).unwrap();
-    state.run(&RemoveRadiusClient("vpn".into())).unwrap();
+    state.run(&RemoveRadiusClient { name: "vpn".into() }).unwrap();
     let record = stored(&state, "vpn");
     assert_eq!((record.groups[0].resolver.as_str(), record.is_reachable()), ("people", false));
 }

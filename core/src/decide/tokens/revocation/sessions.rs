@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tessera_proto::EndedSessions;
+
 use crate::context::Context;
 use crate::decide::admins::stored_session::sign_out;
 use crate::decide::enrollment::pending::{EnrollmentOrigin, is_pending};
@@ -20,22 +22,13 @@ pub(super) enum LinkScope {
     All,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct SignOutSummary {
-    /// The number of portal, `/userservice` and OpenID Connect sessions.
-    pub sessions: u32,
-    pub links: u32,
-    /// Whether the user's admin sessions were also ended.
-    pub administrator: bool,
-}
-
 /// Ends all of these users' sessions, except the caller's own.
 pub(super) fn end_sessions_of_users(
     cx: &mut Context<'_>,
     users: &BTreeSet<Owner>,
     links: LinkScope,
-) -> SignOutSummary {
-    let mut ended = SignOutSummary { administrator: sign_out(cx, users), ..SignOutSummary::default() };
+) -> EndedSessions {
+    let mut ended = EndedSessions { administrator: sign_out(cx, users), ..EndedSessions::default() };
     let own_session = cx.session.clone();
     let own_token = own_session
         .as_ref()

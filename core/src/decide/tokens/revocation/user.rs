@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-pub use super::sessions::SignOutSummary;
+use tessera_proto::EndedSessions;
+
 use super::sessions::{LinkScope, end_sessions_of_users};
 use super::{clear_cached_logins, user_aliases};
 use crate::context::{Context, Request};
@@ -31,7 +32,7 @@ pub struct EndSessions {
 }
 
 impl Request for EndSessions {
-    type Reply = SignOutSummary;
+    type Reply = EndedSessions;
     /// Cached logins are found by scanning the state, which must therefore be up to date.
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -39,7 +40,7 @@ impl Request for EndSessions {
         Some(queue_key(&self.user, None))
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<SignOutSummary, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<EndedSessions, Stop> {
         let identified = identify_user(cx, &self.user)?;
         let identified = or_last_known(cx, identified);
         require_user(cx, &admin::DISABLE, &self.user, &identified)?;
@@ -80,7 +81,7 @@ pub(crate) fn or_last_known(cx: &mut Context<'_>, identified: UserResolution) ->
 
 /// Ends the sessions, links, challenges and pending enrollments of a user who is blocked, or whose tokens were all disabled or removed.
 pub(crate) fn revoke_access(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
-    let SignOutSummary { sessions, links, administrator } = end_all_user_sessions(cx, user, LinkScope::All)?;
+    let EndedSessions { sessions, links, administrator } = end_all_user_sessions(cx, user, LinkScope::All)?;
     cx.audit.success |= sessions > 0 || links > 0 || administrator;
     for owner in user.owners() {
         undo_journal::block_former_tokens(cx, owner);
@@ -97,7 +98,7 @@ fn end_all_user_sessions(
     cx: &mut Context<'_>,
     user: &KnownUser,
     links: LinkScope,
-) -> Result<SignOutSummary, Stop> {
+) -> Result<EndedSessions, Stop> {
     let owners: BTreeSet<Owner> = user.owners().cloned().collect();
     let owners = user_aliases::add_aliases(cx, owners)?;
     let owned = |owner: &Owner| serials(cx.view.index(&IndexKey::TokensOfOwner(owner.clone())));

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use tessera_proto::UnmatchedUser;
 use tessera_texts::text;
 
 use super::link_accounts::{UserIdMap, link_moved, link_unmatched};
@@ -174,8 +175,7 @@ pub(super) struct MoveRequest {
 
 pub(super) struct MovedUsers {
     pub(super) counts: MoveCounts,
-    /// The logins without a match, and whether each has tokens.
-    pub(super) unmatched: Vec<(String, bool)>,
+    pub(super) unmatched: Vec<UnmatchedUser>,
 }
 
 impl MoveRequest {
@@ -216,7 +216,9 @@ impl MoveRequest {
         let unmatched = old_users.iter().filter(|user| !ids.contains_key(&user.user_id));
         Ok(MovedUsers {
             counts,
-            unmatched: unmatched.map(|user| (user.login.clone(), has_tokens(user))).collect(),
+            unmatched: unmatched
+                .map(|user| UnmatchedUser { login: user.login.clone(), has_tokens: has_tokens(user) })
+                .collect(),
         })
     }
 }
@@ -254,7 +256,7 @@ impl Request for MigrateResolver {
         cx.note(&format!("{tokens} tokens of {total} migrated from {} to {}", from.name, to.name));
         cx.audit.success = true;
         let unmatched_users =
-            unmatched.into_iter().filter_map(|(login, has_tokens)| has_tokens.then_some(login)).collect();
+            unmatched.into_iter().filter_map(|user| user.has_tokens.then_some(user.login)).collect();
         Ok(MigrationSummary { from, to, tokens, total, unmatched_users })
     }
 }

@@ -5,12 +5,11 @@
 mod conditions;
 mod differences;
 
-use std::collections::BTreeSet;
-
+use tessera_proto::{ReplaceResolver, ResolverReplacement, RuleDifference, UnmatchedGroup};
 use tessera_texts::text;
 
 use self::conditions::Translator;
-pub use self::differences::Difference;
+
 use self::differences::{Comparison, Restriction};
 use super::link_accounts::UserIdMap;
 use super::migrate_tokens::{Case, MoveRequest, MovedUsers};
@@ -26,78 +25,48 @@ use crate::policy::role::{Assignment, Holder};
 use crate::record::{ApplicationV1, BoundAccount, GroupV1, Key, PolicyV1, RealmV1, key};
 use crate::resolver::resolver_name::name_of;
 use crate::settings::organizations::organization_key;
-use crate::user::{RealmName, ResolverSpec};
+use crate::user::ResolverSpec;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ReplaceResolver {
-    pub from: Option<String>,
-    pub to: Option<String>,
-    /// Runs every check, but stores nothing.
-    pub dry_run: bool,
-    /// Proceeds although [`Replacement::objection`] says otherwise.
-    pub force: bool,
-}
-
-/// What a replacement has changed, and what it could not carry over.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Replacement {
-    pub tokens: usize,
-    /// The tokens that stay with the old resolver, and no longer work.
-    pub tokens_left: usize,
-    pub realms: Vec<RealmName>,
-    pub applications: Vec<String>,
-    pub policies: Vec<String>,
-    pub roles: Vec<String>,
-    /// The logins that the new resolver lacks, and whether each has tokens.
-    pub unmatched_users: Vec<(String, bool)>,
-    /// Each group that the new resolver lacks, with an application, policy or role that names it.
-    pub unmatched_groups: BTreeSet<(String, String)>,
-    /// The roles that end because their holder has no match.
-    pub ended_roles: Vec<String>,
-    pub differences: Vec<Difference>,
-}
-
-impl Replacement {
-    /// Explains why the replacement needs to be forced.
-    #[must_use]
-    pub fn objection(&self) -> Option<String> {
-        if self.tokens_left > self.tokens && !self.realms.is_empty() {
-            return Some(format!(
-                "{} of {} tokens would stop working",
-                self.tokens_left,
-                self.tokens + self.tokens_left
-            ));
-        }
-        if let Some((group, rule)) = self.unmatched_groups.first().filter(|_| !self.realms.is_empty()) {
-            return Some(format!("{rule} names the group {group}, which the new resolver lacks"));
-        }
-        let first = self.differences.first()?;
-        Some(format!(
-            "{} would apply differently to {} of the users, such as {}",
-            first.subject,
-            first.users,
-            first.examples.join(", ")
-        ))
+/// Explains why the replacement needs to be forced.
+fn objection(done: &ResolverReplacement) -> Option<String> {
+    let (moved, left) = (done.tokens, done.tokens_left);
+    if left > moved && !done.realms.is_empty() {
+        return Some(format!("{left} of {} tokens would stop working", moved + left));
     }
+    if let Some(UnmatchedGroup { group, used_by }) =
+        done.unmatched_groups.first().filter(|_| !done.realms.is_empty())
+    {
+        return Some(format!("{used_by} names the group {group}, which the new resolver lacks"));
+    }
+    let RuleDifference { subject, users, examples } = done.differences.first()?;
+    Some(format!(
+        "{subject} would apply differently to {users} of the users, such as {}",
+        examples.join(", ")
+    ))
 }
 
 impl Request for ReplaceResolver {
-    type Reply = Replacement;
+    type Reply = ResolverReplacement;
     const NEEDS_READ_BARRIER: bool = true;
     const NEEDS_LONG_TIMEOUT: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Replacement, Stop> {
-        let request = MoveRequest::new(cx, self.from.as_deref(), self.to.as_deref())?;
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ResolverReplacement, Stop> {
+        let request = MoveRequest::new(cx, Some(&self.from), Some(&self.to))?;
         require_all_rights(cx, "replace a resolver")?;
         let (from, to) = (&request.from.spec, &request.to.spec);
-        let (ids, mut done) = (request.map_users(cx, Case::AsInTarget)?, Replacement::default());
+        let ids = request.map_users(cx, Case::AsInTarget)?;
+        let mut done = ResolverReplacement { dry_run: self.dry_run, ..ResolverReplacement::default() };
         resolver_history::record_replacement(cx, from, to);
         done.realms = switch_realms(cx, from, to);
         let (mut translator, mut restrictions) = (Translator::new(from, to), Vec::new());
         switch_applications(cx, &mut translator, &mut done, &mut restrictions)?;
         switch_policies(cx, &mut translator, &mut done, &mut restrictions)?;
         switch_roles(cx, &mut translator, &ids, &mut done, &mut restrictions)?;
-        done.unmatched_groups = translator.unmatched;
+        done.unmatched_groups = translator
+            .unmatched
+            .into_iter()
+            .map(|(group, used_by)| UnmatchedGroup { group, used_by })
+            .collect();
         if !done.realms.is_empty() {
             done.differences = Comparison::load(cx, &request, &ids, &restrictions)?
                 .differences(&restrictions, &done.realms)?;
@@ -112,7 +81,8 @@ impl Request for ReplaceResolver {
         if cx.view.spare_bytes() == 0 {
             return Err(Refusal::too_large().into());
         }
-        if let Some(objection) = done.objection().filter(|_| !self.force && !self.dry_run) {
+        done.objection = objection(&done);
+        if let Some(objection) = done.objection.as_ref().filter(|_| !self.force && !self.dry_run) {
             return Err(Refusal::Conflict(text!(error_objection_review_dry_run, objection)).into());
         }
         let verb = if self.dry_run { "dry run: would replace" } else { "replaced" };
@@ -129,7 +99,7 @@ impl Request for ReplaceResolver {
     }
 }
 
-fn switch_realms(cx: &mut Context<'_>, from: &ResolverSpec, to: &ResolverSpec) -> Vec<RealmName> {
+fn switch_realms(cx: &mut Context<'_>, from: &ResolverSpec, to: &ResolverSpec) -> Vec<String> {
     let mut switched = Vec::new();
     for (name, realm) in
         cx.view.configuration().realms.iter().filter(|(_, realm)| realm.resolvers.contains(from))
@@ -137,7 +107,7 @@ fn switch_realms(cx: &mut Context<'_>, from: &ResolverSpec, to: &ResolverSpec) -
         let others = realm.resolvers.iter().filter(|spec| *spec != to);
         let resolvers = others.map(|spec| if spec == from { to } else { spec }.clone()).collect();
         cx.view.put(key::Realm(name.clone()), RealmV1 { resolvers });
-        switched.push(name.clone());
+        switched.push(name.to_string());
     }
     switched
 }
@@ -145,7 +115,7 @@ fn switch_realms(cx: &mut Context<'_>, from: &ResolverSpec, to: &ResolverSpec) -
 fn switch_applications(
     cx: &mut Context<'_>,
     translator: &mut Translator<'_>,
-    done: &mut Replacement,
+    done: &mut ResolverReplacement,
     restrictions: &mut Vec<Restriction>,
 ) -> Result<(), Stop> {
     let column =
@@ -177,7 +147,7 @@ fn switch_applications(
 fn switch_policies(
     cx: &mut Context<'_>,
     translator: &mut Translator<'_>,
-    done: &mut Replacement,
+    done: &mut ResolverReplacement,
     restrictions: &mut Vec<Restriction>,
 ) -> Result<(), Stop> {
     for policy in cx.view.configuration().policies.iter().filter(|policy| policy.role.is_none()) {
@@ -189,7 +159,7 @@ fn switch_policies(
             done.policies.push(policy.name.to_string());
         }
         let is_for_administrators = policy.scope.is_some_and(Scope::applies_to_administrators);
-        let is_here = |realm: &RealmName| policy.realm().specificity(realm.as_str()).is_some();
+        let is_here = |realm: &String| policy.realm().specificity(realm).is_some();
         if policy.fields.active && (is_for_administrators || done.realms.iter().any(is_here)) {
             restrictions.push(Restriction {
                 subject,
@@ -206,7 +176,7 @@ fn switch_roles(
     cx: &mut Context<'_>,
     translator: &mut Translator<'_>,
     ids: &UserIdMap,
-    done: &mut Replacement,
+    done: &mut ResolverReplacement,
     restrictions: &mut Vec<Restriction>,
 ) -> Result<(), Stop> {
     let (configuration, resolver) = (cx.view.configuration(), name_of(translator.to).to_owned());

@@ -3,7 +3,7 @@
 use tessera_core::audit::reason::FailureReason as Reason;
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::tokens::revocation::user::EndSessions;
-use tessera_core::decide::users::block_user::{BlockSummary, SetBlocked};
+use tessera_core::decide::users::block_user::{SetBlocked, UserBlock};
 use tessera_core::record::TokenType;
 use tessera_core::time::UnixMillis;
 
@@ -19,7 +19,7 @@ fn block_request(user: &str, is_blocked: bool) -> SetBlocked {
     SetBlocked { user: UserParams::login(user), is_blocked, same_as: None }
 }
 
-pub(super) fn set_blocked(site: &mut Site, user: &str, is_blocked: bool) -> BlockSummary {
+pub(super) fn set_blocked(site: &mut Site, user: &str, is_blocked: bool) -> UserBlock {
     by_admin(site, &block_request(user, is_blocked))
 }
 
@@ -27,11 +27,11 @@ pub(super) fn set_blocked(site: &mut Site, user: &str, is_blocked: bool) -> Bloc
 fn a_blocked_user_uses_up_no_otp_and_keeps_the_token() {
     for entry in LOGIN_ENTRY_POINTS {
         let mut site = site();
-        assert_eq!([true, false], [(); 2].map(|()| set_blocked(&mut site, "hans", true).has_changed));
+        assert_eq!([true, false], [(); 2].map(|()| set_blocked(&mut site, "hans", true).changed));
         assert!(!site.log_in_at(entry, request("hans", &pin_and_otp(0))).accepted());
         assert_reason(&site, Reason::UserBlocked);
         assert_eq!(site.check_s("H1", &pin_and_otp(0)), Ok(false));
-        assert_eq!([true, false], [(); 2].map(|()| set_blocked(&mut site, "hans", false).has_changed));
+        assert_eq!([true, false], [(); 2].map(|()| set_blocked(&mut site, "hans", false).changed));
         assert!(site.log_in_at(entry, request("hans", &pin_and_otp(0))).accepted());
     }
 }
@@ -90,7 +90,7 @@ fn a_block_covers_one_realm_and_the_admin_sign_in() {
     site.policy(policy_with_action("passthru"));
     let sign_in = AdminLogin { login: "eva".to_owned(), password: "pw-eva".into() };
     assert!(site.state.run(&sign_in).unwrap().is_some());
-    assert_eq!(set_blocked(&mut site, "eva@r1", true).other_realms, ["r12".into()]);
+    assert_eq!(set_blocked(&mut site, "eva@r1", true).other_realms, ["r12"]);
     site.check("eva", "pw-eva", false).check("eva@r12", "pw-eva", true);
     assert_eq!(site.state.run(&sign_in), Ok(None));
 }
@@ -159,7 +159,7 @@ fn access_can_be_taken_away_during_an_outage() {
     site.allow("history");
     let sessions = ["hans", "eva"].map(|login| site.sign_in(SessionKind::Portal, login));
     site.state.unavailable_resolvers.insert(TestState::spec("res1"));
-    assert!(set_blocked(&mut site, "hans@r1", true).has_changed);
+    assert!(set_blocked(&mut site, "hans@r1", true).changed);
     assert_eq!(by_admin(&mut site, &EndSessions { user: UserParams::login("eva") }).sessions, 1);
     for request in [block_request("nobody@r1", true), block_request("hans@r1", false)] {
         assert!(matches!(site.by_desk("r1", &request), Err(Refusal::Unavailable(_))), "{request:?}");
@@ -180,7 +180,7 @@ fn a_block_follows_the_person_and_spares_others() {
         switch(&mut site, "office", "new");
         assert_reason(site.check("ben@office", "x", false), Reason::UserBlocked);
         site.check("ben@tenant", "x", true);
-        assert!(set_blocked(&mut site, "ben@office", false).has_changed);
+        assert!(set_blocked(&mut site, "ben@office", false).changed);
         site.check("ben@office", "x", true);
     }
 }
@@ -216,7 +216,7 @@ fn a_block_belongs_to_a_reusable_id_only_with_its_login() {
 fn unblocking_a_new_login_changes_neither_other_realms_nor_the_old_login() {
     let mut site = after_blocking_ida("900");
     site.state.add_user("res1", "ida.new", "900");
-    assert!(set_blocked(&mut site, "ida.new@r1", false).has_changed);
+    assert!(set_blocked(&mut site, "ida.new@r1", false).changed);
     site.check("ida.new", "ida.new-password", true);
     site.check("ida.new@r12", "ida.new-password", false).state.add_user("res1", "ida", "901");
     assert_reason(site.check("ida", "ida-password", false), Reason::UserBlocked);
@@ -228,7 +228,7 @@ fn a_recreated_account_keeps_its_block() {
         let mut site = after_blocking_ida(old);
         site.state.add_user("res1", "ida", new);
         assert_reason(site.check("ida", "ida-password", false), Reason::UserBlocked);
-        assert!(set_blocked(&mut site, "ida", false).has_changed);
+        assert!(set_blocked(&mut site, "ida", false).changed);
         site.check("ida", "ida-password", true);
     }
 }
@@ -237,7 +237,7 @@ fn a_recreated_account_keeps_its_block() {
 fn blocking_a_recreated_account_again_covers_its_new_id() {
     let mut site = after_blocking_ida("900");
     site.state.add_user("res1", "ida", "901");
-    assert!(set_blocked(&mut site, "ida", true).has_changed);
+    assert!(set_blocked(&mut site, "ida", true).changed);
     site.leave_directory("ida");
     site.state.add_user("res1", "ida2", "901");
     site.check("ida2", "ida2-password", false);
@@ -253,9 +253,9 @@ fn a_block_stays_with_its_login_whatever_happens_to_the_next_holder_of_the_id() 
             set_blocked(&mut site, "joe@r1", is_blocked);
         }
         site.check("joe", "joe-password", changes.last() == Some(&false));
-        assert!(set_blocked(&mut site, "joe@r12", true).has_changed, "joe was blocked in another realm");
+        assert!(set_blocked(&mut site, "joe@r12", true).changed, "joe was blocked in another realm");
         assert_reason(site.check("ida", "ida-password", false), Reason::UserBlocked);
-        assert!(set_blocked(&mut site, "ida", false).has_changed);
+        assert!(set_blocked(&mut site, "ida", false).changed);
         site.check("ida", "ida-password", true);
     }
 }
@@ -263,7 +263,7 @@ fn a_block_stays_with_its_login_whatever_happens_to_the_next_holder_of_the_id() 
 #[test]
 fn a_deleted_user_can_be_unblocked() {
     let mut site = after_blocking_ida("900");
-    assert!(set_blocked(&mut site, "ida@r1", false).has_changed);
+    assert!(set_blocked(&mut site, "ida@r1", false).changed);
     site.state.add_user("res1", "ida", "900");
     site.check("ida", "ida-password", true).check("ida@r12", "ida-password", false);
 }
@@ -273,7 +273,7 @@ fn blocking_needs_the_realm() {
     let mut site = site();
     for is_blocked in [true, false] {
         assert!(site.by_desk("r2", &block_request("eva", is_blocked)).is_err());
-        assert!(site.by_desk("r1", &block_request("eva", is_blocked)).unwrap().has_changed);
+        assert!(site.by_desk("r1", &block_request("eva", is_blocked)).unwrap().changed);
     }
     assert!(site.by_desk("r1", &block_request("nobody", true)).is_err());
 }

@@ -47,7 +47,7 @@ fn the_next_holder_of_the_id_gets_no_token() {
     site.state.add_user("res1", "joe", "7");
     assert_reason(site.check("joe", &pin_and_otp(0), false), Reason::TokenSuspended);
     assert_eq!(site.check_s("I1", &pin_and_otp(0)), Ok(false));
-    assert_eq!(by_admin(&mut site, &same_as("joe", "ida")).suspended, ["I1".into()]);
+    assert_eq!(by_admin(&mut site, &same_as("joe", "ida")).suspended_tokens, ["I1"]);
     site.enroll("J1", "5678", "joe", "");
     site.check("joe", &pin_and_otp(0), false).check("joe", "5678755224", true);
 }
@@ -64,7 +64,7 @@ fn a_user_who_returns_is_recognized_unless_the_id_is_a_name() {
         let mut site = after_departure(id);
         site.state.add_user("res1", login, id);
         site.check(login, &pin_and_otp(0), is_back);
-        assert_eq!(by_admin(&mut site, &same_as(login, "ida")).resumed.is_empty(), is_back, "{id}");
+        assert_eq!(by_admin(&mut site, &same_as(login, "ida")).resumed_tokens.is_empty(), is_back, "{id}");
         site.check(login, &pin_and_otp(1), true);
     }
 }
@@ -167,7 +167,7 @@ fn a_new_login_suspends_the_tokens_until_the_rename_is_confirmed() {
     site.check("hire", "hire-password", false);
     assert_eq!(state_of(&mut site, "hire"), PersonState::Departed);
     assert_eq!(suspended(&mut site), ["I1"]);
-    assert_eq!(by_admin(&mut site, &same_as("hire", "Idä")).resumed, ["I1".into()]);
+    assert_eq!(by_admin(&mut site, &same_as("hire", "Idä")).resumed_tokens, ["I1"]);
     site.check("hire", &pin_and_otp(0), true);
     assert_eq!(suspended(&mut site), [""; 0]);
 }
@@ -225,16 +225,16 @@ fn a_recreated_account_stays_enrolled_although_its_old_id_is_reused() {
 fn only_naming_the_former_login_confirms_a_rename() {
     let mut site = after_new_login("900", "hire");
     for is_blocked in [false, true, false, false] {
-        assert_eq!(set_blocked(&mut site, "hire", is_blocked).resumed, []);
+        assert_eq!(set_blocked(&mut site, "hire", is_blocked).resumed_tokens, [""; 0]);
     }
     set_blocked(&mut site, "hire@r12", true);
-    assert_eq!(set_blocked(&mut site, "hire", false).suspended, ["I1".into()]);
-    assert_eq!(by_admin(&mut site, &same_as("hire", "hire")).suspended, ["I1".into()]);
+    assert_eq!(set_blocked(&mut site, "hire", false).suspended_tokens, ["I1"]);
+    assert_eq!(by_admin(&mut site, &same_as("hire", "hire")).suspended_tokens, ["I1"]);
     site.check("hire", &pin_and_otp(0), false);
 
     let mut site = after_departure("ida");
     site.state.add_user("res1", "ida", "ida");
-    assert_eq!(set_blocked(&mut site, "ida", false).suspended, ["I1".into()]);
+    assert_eq!(set_blocked(&mut site, "ida", false).suspended_tokens, ["I1"]);
 }
 
 #[test]
@@ -242,15 +242,15 @@ fn resuming_a_token_needs_all_of_its_realms() {
     let mut site = after_new_login("900", "hire");
     site.state.change_token("I1", |token| token.realms = vec!["r1".into(), "r12".into()]);
     let unblock = same_as("hire@r1", "idä");
-    assert_eq!(site.by_desk("r1", &unblock).unwrap().suspended, ["I1".into()]);
-    assert_eq!(site.by_desk("r1, r12", &unblock).unwrap().resumed, ["I1".into()]);
+    assert_eq!(site.by_desk("r1", &unblock).unwrap().suspended_tokens, ["I1"]);
+    assert_eq!(site.by_desk("r1, r12", &unblock).unwrap().resumed_tokens, ["I1"]);
 }
 
 #[test]
 fn nobody_was_renamed_from_a_login_that_still_exists() {
     let mut site = after_new_login("900", "hire");
     site.state.add_user("res1", "idä", "901");
-    assert_eq!(by_admin(&mut site, &same_as("hire", "idä")).suspended, ["I1".into()]);
+    assert_eq!(by_admin(&mut site, &same_as("hire", "idä")).suspended_tokens, ["I1"]);
     site.check("hire", &pin_and_otp(0), false);
 }
 

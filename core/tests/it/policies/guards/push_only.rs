@@ -154,9 +154,7 @@ fn a_test_login_without_input_sends_no_password() {
     for (pass, is_accepted) in [("", false), ("x", true)] {
         let test = TestApplication {
             name: "vpn".to_owned(),
-            user: "eva".to_owned(),
-            pass: pass.into(),
-            state: None,
+            login: tessera_proto::TestLogin { user: "eva".to_owned(), pass: pass.into(), state: None },
         };
         assert_eq!(site.state.run(&test).unwrap().0.accepted(), is_accepted);
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tessera_core::decide::admins::roles::{ListRoles, RoleParams, SetRole};
-use tessera_core::decide::users::resolver::{DelResolver, ReplaceResolver, Replacement};
+use tessera_core::decide::users::resolver::{DelResolver, ReplaceResolver, ResolverReplacement};
 use tessera_core::policy::role::Holder;
 use tessera_core::record::GroupV1;
 
@@ -20,10 +20,10 @@ const DENY: TestPolicy<'_> =
     policy_with_action("authorize=false").name("Z").scope("authorization").realm("office");
 
 fn replace_request(dry_run: bool, force: bool) -> ReplaceResolver {
-    ReplaceResolver { from: Some("old".to_owned()), to: Some("new".to_owned()), dry_run, force }
+    ReplaceResolver { from: "old".to_owned(), to: "new".to_owned(), dry_run, force }
 }
 
-fn replace(site: &mut Site) -> Replacement {
+fn replace(site: &mut Site) -> ResolverReplacement {
     by_admin(site, &replace_request(false, false))
 }
 
@@ -64,9 +64,12 @@ fn tokens_realms_and_blocks_move_at_once_and_only_once() {
     let preview = site.as_admin("superadmin").state.decide(&replace_request(true, false));
     assert!(preview.txn.writes.is_empty());
     let done = replace(&mut site);
-    assert_eq!(preview.reply.as_ref(), Ok(&done));
+    assert_eq!(preview.reply, Ok(ResolverReplacement { dry_run: true, ..done.clone() }));
     assert_eq!((done.tokens, done.tokens_left, done.realms), (1, 1, vec!["office".into(), "wifi".into()]));
-    assert_eq!(done.unmatched_users, [("dan".to_owned(), true)]);
+    assert_eq!(
+        done.unmatched_users,
+        [tessera_proto::UnmatchedUser { login: "dan".to_owned(), has_tokens: true }]
+    );
 
     let again = replace(&mut site);
     assert_eq!((again.tokens, again.tokens_left, again.realms.len()), (0, 1, 0));
@@ -150,7 +153,7 @@ fn a_new_user_who_would_gain_a_role_is_named() {
     let role = RoleParams { name: Some("auditor".to_owned()), realms: None };
     by_admin(&mut site, &SetRole { holder: (&holder).into(), role });
     site.state.add_user("new", "zoe", "99");
-    assert_eq!(by_admin(&mut site, &replace_request(true, false)).objection(), None);
+    assert_eq!(by_admin(&mut site, &replace_request(true, false)).objection, None);
     join(&mut site, "new", "zoe", "temps");
     assert_eq!(by_admin(&mut site, &replace_request(true, false)).differences[0].examples, ["zoe"]);
 }
@@ -171,7 +174,7 @@ fn a_group_without_a_counterpart_fails_closed() {
             assert!(site.as_admin("superadmin").state.run(&replace_request(false, false)).is_err());
             assert_eq!(
                 by_admin(&mut site, &replace_request(false, true)).unmatched_groups,
-                [("temps".to_owned(), "policy Z".to_owned())].into()
+                [tessera_proto::UnmatchedGroup { group: "temps".to_owned(), used_by: "policy Z".to_owned() }]
             );
         }
         assert!(

@@ -128,7 +128,7 @@ fn an_ipv6_prefix_is_one_source() {
     }
     assert_eq!(site.blocked_sources(), ["2001:db8::/64"]);
     for (source, reply) in [("nonsense", None), ("2001:db8::/64", Some(true)), ("2001:db8::7", Some(false))] {
-        assert_eq!(site.state.run(&UnblockSource { source: Some(source.to_owned()) }).ok(), reply);
+        assert_eq!(site.state.run(&UnblockSource { source: source.to_owned() }).ok(), reply);
     }
     site.spray("2001:db8::1", 20..21);
     assert!(site.log_in_from("2001:db8::1", "hans", &pin_and_otp(1)));

@@ -30,7 +30,7 @@ cases! {
             forward(&mut site, user, &pin_and_otp(1));
         }
         let status = site.migration_status();
-        assert_eq!((status.users, status.matched_logins, status.unmatched_logins, status.foreign_pins), (20, 40, 0, 0));
+        assert_eq!((status.users, status.matched_logins, status.forwarded_logins, status.foreign_pins), (20, 40, 40, 0));
         site.state.delete(Key::Policy("P".into()));
         for user in &users {
             site.check(user, &pin_and_otp(0), false).check(user, &pin_and_otp(1), false);
@@ -75,7 +75,7 @@ cases! {
         site.state.change_token("H1", |token| token.active = true);
         assert!(forward(&mut site, "hans", &pin_and_otp(2)).contains("would be accepted"));
         let status = site.migration_status();
-        assert_eq!((status.matched_logins, status.unmatched_logins), (1, 4));
+        assert_eq!((status.matched_logins, status.forwarded_logins), (1, 5));
         assert_eq!(status.unmatched_examples, ["eva@r1"]);
     }
 

@@ -1,21 +1,22 @@
 //! Tests for writing, rewriting and comparing batches of tokens.
 
 use serde_json::{Value, json};
-use tessera_core::decide::migration::compare::{CompareTokens, Comparison};
-use tessera_core::decide::migration::fields::Field;
+use tessera_core::decide::migration::compare::CompareTokens;
 use tessera_core::decide::migration::outcome::Outcome;
-use tessera_core::decide::migration::progress::{ListChanges, PAGE_LEN};
+use tessera_core::decide::migration::progress::PAGE_LEN;
 use tessera_core::decide::migration::tokens::MigrateTokens;
 use tessera_core::record::{Key, Pin, Record};
 use tessera_core::time::UnixMillis;
+use tessera_proto::migration::{ComparisonState, ListMigrationChanges, TokenOrigin};
 
 use super::source;
 use crate::policies::cases;
 use crate::policies::site::{Site, enrollment_policy, pin_and_otp, policy_with_action};
 use crate::tokens::{OTPS, RFC_SEED, SEED};
 
-fn compare(site: &mut Site, changes: Value) -> Comparison {
-    site.state.run(&CompareTokens(vec![source(changes)])).unwrap().remove(0)
+fn compare(site: &mut Site, changes: Value) -> (ComparisonState, String) {
+    let row = site.state.run(&CompareTokens(vec![source(changes)])).unwrap().remove(0);
+    (row.state, row.differences.join(" "))
 }
 
 fn at_counter(counter: u64) -> Value {
@@ -28,7 +29,7 @@ cases! {
         site.check("eva", &pin_and_otp(1), false).check("eva", &pin_and_otp(2), true);
         assert_eq!(site.migrate(at_counter(2)), Outcome::Unchanged);
         site.check("eva", &pin_and_otp(2), false);
-        assert_eq!(compare(&mut site, at_counter(6)), Comparison::Behind);
+        assert_eq!(compare(&mut site, at_counter(6)), (ComparisonState::Behind, String::new()));
         assert_eq!(site.migrate(at_counter(6)), Outcome::Updated);
         site.check("eva", &pin_and_otp(5), false).check("eva", &pin_and_otp(6), true);
     }
@@ -163,11 +164,11 @@ cases! {
         site.migrate(json!({}));
         site.check("eva", &pin_and_otp(0), true);
         for (changes, expected) in [
-            (json!({}), Comparison::Equal),
-            (json!({ "serial": "M2" }), Comparison::Missing),
-            (json!({ "seed": SEED }), Comparison::Different(vec![Field::Seed])),
-            (json!({ "pin": "unset", "owner": null }), Comparison::Different(vec![Field::Pin, Field::Owner])),
-            (json!({ "info": { "hashlib": "sha256" } }), Comparison::Different(vec![Field::Info])),
+            (json!({}), (ComparisonState::Equal, String::new())),
+            (json!({ "serial": "M2" }), (ComparisonState::Missing, String::new())),
+            (json!({ "seed": SEED }), (ComparisonState::Different, "seed".to_owned())),
+            (json!({ "pin": "unset", "owner": null }), (ComparisonState::Different, "pin owner".to_owned())),
+            (json!({ "info": { "hashlib": "sha256" } }), (ComparisonState::Different, "info".to_owned())),
         ] {
             assert_eq!(compare(&mut site, changes), expected);
         }
@@ -181,12 +182,11 @@ cases! {
         for number in 0..PAGE_LEN {
             site.state.put(Key::Token(format!("A{number}").into()), Record::Token(site.state.token("H1")));
         }
-        let after = site.state.run(&ListChanges { after: "".into() }).unwrap().pop().unwrap().serial;
-        let page = site.state.run(&ListChanges { after }).unwrap();
-        let rows: Vec<_> =
-            page.iter().map(|row| (row.serial.as_str(), row.is_migrated, row.token_type.is_some())).collect();
-        assert_eq!(rows, [("H1", false, true), ("M1", true, true), ("M2", true, false)]);
-        assert_eq!((page[1].next_counter, &page[1].changed[..]), (7, &[Field::Owner][..]));
+        let after = site.state.run(&ListMigrationChanges { after: None }).unwrap().next;
+let page = site.state.run(&ListMigrationChanges { after }).unwrap().tokens;
+let rows: Vec<_> = page.iter().map(|row| (row.serial.as_str(), row.origin)).collect();
+assert_eq!(rows, [("H1", TokenOrigin::New), ("M1", TokenOrigin::Migrated), ("M2", TokenOrigin::Deleted)]);
+assert_eq!((page[1].next_counter, page[1].changed.join(" ").as_str()), (7, "owner"));
     }
 
     migration_needs_all_realms(site) {

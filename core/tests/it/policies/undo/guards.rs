@@ -1,6 +1,6 @@
 //! Permissions and limits apply to restores.
 
-use tessera_core::decide::undo::purge::Purge;
+use tessera_core::decide::undo::purge::PurgeToken;
 use tessera_core::record::{CREDENTIAL_ID, InfoValue, TokenType};
 
 use super::*;
@@ -18,7 +18,7 @@ fn as_helen(site: &mut Site, actions: &str, realms: &str) {
 }
 
 fn may_purge(site: &mut Site, serial: &str) -> bool {
-    match site.state.run(&Purge { serial: some_string(serial) }) {
+    match site.state.run(&PurgeToken { serial: serial.to_owned() }) {
         Ok(()) => true,
         Err(Refusal::NotAllowed(_)) => false,
         Err(other) => panic!("{other}"),

@@ -6,7 +6,7 @@ use tessera_core::decide::cluster::key_rotation::{
     ClusterKeyUsage, Reseal, SwitchKey, stale_records, sync_keyring,
 };
 use tessera_core::decide::cluster::restore::Restore;
-use tessera_core::decide::undo::purge::Purge;
+use tessera_core::decide::undo::purge::PurgeToken;
 use tessera_core::record::{ClusterSecretV1, Record};
 use tessera_core::secret::{KeyId, Keyring, Purpose};
 use tessera_core::token::init::{EnrollmentDetail, Init};
@@ -129,7 +129,7 @@ cases! {
         site.enroll("H1", "1234", "hans", "");
         site.run_in("a", &unassign("H1"));
         for (serial, entries_left) in [("H1", 1), ("H10", 0)] {
-            let purge = Purge { serial: some_string(serial) };
+            let purge = PurgeToken { serial: serial.to_owned() };
             assert_eq!(site.state.run(&purge), Ok(()));
             assert_eq!((site.token_exists(serial), site.undo_keys().len()), (false, entries_left));
             assert_eq!(site.state.run(&purge), Err(Refusal::UnknownSerial(serial.to_owned())));

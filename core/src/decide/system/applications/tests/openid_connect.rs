@@ -67,8 +67,8 @@ fn nothing_waives_a_secret_that_is_in_use() {
     assert_fails(state.run(&SetApplication { secret: Some(SECRET.into()), ..public(true) }), "has no secret");
     assert!(state.run(&public(true)).unwrap().secret.is_none());
     assert!(state.run(&wiki()).unwrap().secret.is_none());
-    assert_fails(state.run(&AddApplicationKey { name: "wiki".into(), key: None }), "has no secret");
-    let (stale, first) = (file(&state.run(&ExportConfig).unwrap()), client(&state));
+    assert_fails(state.run(&AddApplicationKey { name: "wiki".into(), secret: None }), "has no secret");
+    let (stale, first) = (file(&state.run(&ExportConfig { short: false }).unwrap()), client(&state));
 
     assert!(state.run(&public(false)).unwrap().secret.is_some());
     assert_ne!(client(&state).instance, first.instance);
@@ -101,7 +101,7 @@ fn a_file_resets_omitted_options_and_a_rollback_restores_them() {
         (false, SigningAlgorithm::Rs256, false, 0)
     );
     roll_back(&mut state, 1).unwrap();
-    assert_eq!(state.run(&ExportConfig).unwrap()["applications"]["wiki"], full);
+    assert_eq!(state.run(&ExportConfig { short: false }).unwrap()["applications"]["wiki"], full);
 }
 
 #[test]
@@ -175,8 +175,10 @@ fn a_code_that_another_server_checks_cannot_be_tested_and_still_needs_the_passwo
         } else {
             add_policy(&mut state, "old", "authentication", "forward_server=https://old.example.com", "*");
         }
-        let test =
-            TestApplication { name: "wiki".into(), user: "alice".into(), pass: "123456".into(), state: None };
+        let test = TestApplication {
+            name: "wiki".into(),
+            login: tessera_proto::TestLogin { user: "alice".into(), pass: "123456".into(), state: None },
+        };
         assert_fails(state.run(&test), "cannot tell");
 
         let why = Diagnose { user: UserParams::login("alice"), ..Diagnose::default() };

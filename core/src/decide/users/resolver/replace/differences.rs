@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use tessera_proto::RuleDifference;
 use tessera_texts::text;
 
 use super::super::link_accounts::UserIdMap;
@@ -17,7 +18,7 @@ use crate::record::GroupV1;
 use crate::resolver::resolver_name::{ResolverRef, name_of};
 use crate::resolver::roster::Freshness;
 use crate::user::group::MatchEffect;
-use crate::user::{RealmName, UserEntry, UserId};
+use crate::user::{UserEntry, UserId};
 
 const EXAMPLES_MAX: usize = 10;
 
@@ -28,15 +29,6 @@ pub(super) struct Restriction {
     pub(super) after: String,
     /// A new user may well match any other rule, but must not become an administrator unnoticed.
     pub(super) is_for_administrators: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
-    /// For example, "policy contractors".
-    pub subject: String,
-    pub users: usize,
-    /// The first of their logins.
-    pub examples: Vec<String>,
 }
 
 impl Restriction {
@@ -81,8 +73,8 @@ impl<'a> Comparison<'a> {
     pub(super) fn differences(
         &self,
         restrictions: &[Restriction],
-        realms: &[RealmName],
-    ) -> Result<Vec<Difference>, Stop> {
+        realms: &[String],
+    ) -> Result<Vec<RuleDifference>, Stop> {
         let mut found = Vec::new();
         for restriction in restrictions {
             let Some((before, after)) = restriction.conditions() else { continue };
@@ -102,7 +94,7 @@ impl<'a> Comparison<'a> {
                 logins.sort_unstable();
                 let users = logins.len();
                 logins.truncate(EXAMPLES_MAX);
-                found.push(Difference { subject: restriction.subject.clone(), users, examples: logins });
+                found.push(RuleDifference { subject: restriction.subject.clone(), users, examples: logins });
             }
         }
         Ok(found)
@@ -134,7 +126,7 @@ fn entries_with_groups(
 struct BothEntries<'a> {
     resolvers: [&'a str; 2],
     entries: &'a [Arc<UserEntry>; 2],
-    realms: &'a [RealmName],
+    realms: &'a [String],
 }
 
 impl BothEntries<'_> {
