@@ -12,3 +12,14 @@ pub(crate) mod suggestion;
 pub mod text_search;
 pub(crate) mod url;
 pub mod wildcard;
+
+/// Removes repetitions and keeps the order. It is for short lists, because it compares every pair.
+pub(crate) fn distinct<T: PartialEq>(all: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut kept = Vec::new();
+    for element in all {
+        if !kept.contains(&element) {
+            kept.push(element);
+        }
+    }
+    kept
+}

@@ -32,7 +32,6 @@ pub use self::certificates::{CertificateExpiry, EXPIRY_WARNING_DAYS};
 pub use self::cluster::{ClusterFacts, KeyFileState, NodeFacts, check_cluster};
 pub use self::conditions::CheckConditions;
 pub use self::faults::{Fault, FaultKind, check_connection_faults, check_member_faults, check_sinks};
-use self::finding::without_duplicates;
 pub use self::finding::{AffectedObject, Finding, Severity};
 pub use self::leavers::check_leavers;
 pub use self::providers::check_invitations;
@@ -40,6 +39,7 @@ pub use self::tokens::check_tokens;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
+use crate::text::distinct;
 
 /// `system/doctor`: records that the findings were viewed. The checks themselves run on every page load and are not
 /// audited.
@@ -74,7 +74,7 @@ impl Request for CheckConfiguration {
         findings.extend(administrators::check_role_holders(cx)?);
         findings.extend(resolvers::unavailable(cx)?);
         let logins = [conditions::check_all(cx)?, applications::check(cx)?, namesakes::check(cx)?];
-        findings.extend(without_duplicates(logins.concat()));
+        findings.extend(distinct(logins.concat()));
         Ok(findings)
     }
 }

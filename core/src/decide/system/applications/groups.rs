@@ -13,6 +13,7 @@ use crate::policy::condition::user_list::split_groups;
 use crate::policy::radius_reply::RadiusReply;
 use crate::record::{ApplicationKind, ApplicationV1, GroupReplyV1, GroupV1};
 use crate::resolver::resolver_name::name_of;
+use crate::text::distinct;
 use crate::user::RealmName;
 
 /// Stands for every user in a reply, and for all groups in `claim_groups`.
@@ -95,17 +96,6 @@ pub(super) fn replies(choices: &[ReplyChoice]) -> Vec<(Option<GroupChoice>, &str
     all
 }
 
-/// Removes repetitions and keeps the order.
-pub(super) fn distinct<T: PartialEq>(all: Vec<T>) -> Vec<T> {
-    let mut kept = Vec::new();
-    for element in all {
-        if !kept.contains(&element) {
-            kept.push(element);
-        }
-    }
-    kept
-}
-
 fn is_in_realm(configuration: &Configuration, realm: &RealmName, group: &GroupV1) -> bool {
     let mut specs = configuration.realms.get(realm).into_iter().flat_map(|realm| &realm.resolvers);
     specs.any(|spec| name_of(spec) == group.resolver.as_str())
@@ -184,7 +174,7 @@ impl GroupFinder<'_> {
             let local = text.strip_prefix(group.resolver.as_str()).and_then(|rest| rest.strip_prefix('/'));
             local == Some(&*group.id) || local.unwrap_or(text).eq_ignore_ascii_case(&group.name)
         });
-        let matching: Vec<&GroupV1> = distinct(matching.collect());
+        let matching: Vec<&GroupV1> = distinct(matching);
         if let &[only] = matching.as_slice() {
             return Ok(only.clone());
         }

@@ -4,7 +4,7 @@ use tessera_proto::{self as proto, GroupChoice, OidcChange, ReplyChoice, SetAppl
 use tessera_texts::text;
 
 use super::connection::listed_clients;
-use super::groups::{self, EVERYONE, distinct};
+use super::groups::{self, EVERYONE};
 use super::{ApplicationEntry, ApplicationWarning, conflict, key_id, with_current_names};
 use crate::configuration::Configuration;
 use crate::configuration::application::{Application, can_carry};
@@ -15,6 +15,7 @@ use crate::decide::system::radius_clients::known_realm;
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupV1, TokenType};
 use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::text::distinct;
 use crate::time::UnixMillis;
 use crate::user::RealmName;
 

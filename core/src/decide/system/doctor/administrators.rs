@@ -2,7 +2,7 @@
 
 use tessera_texts::text;
 
-use super::finding::{AffectedObject, Finding, without_duplicates};
+use super::finding::{AffectedObject, Finding};
 use crate::context::Context;
 use crate::decide::admins::roles::holder_status::{HolderStatus, holder_statuses};
 use crate::decide::admins::token_lockout::{BEFORE, OwnerAccess, is_owner};
@@ -12,6 +12,7 @@ use crate::decision::Stop;
 use crate::policy::Subject;
 use crate::policy::role::Holder;
 use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::text::distinct;
 use crate::text::shell::shell_quote;
 
 pub(super) fn check_role_holders(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
@@ -24,7 +25,7 @@ pub(super) fn check_role_holders(cx: &mut Context<'_>) -> Result<Vec<Finding>, S
             HolderStatus::Unknown => findings.push(holders_unknown(role.holder.resolver())),
         }
     }
-    Ok(without_duplicates(findings))
+    Ok(distinct(findings))
 }
 
 pub(super) fn holder_gone(holder: &Holder) -> Finding {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tessera_texts::text;
 
-use super::finding::{AffectedObject, Finding, without_duplicates};
+use super::finding::{AffectedObject, Finding};
 use super::resolvers::unchecked;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
@@ -18,6 +18,7 @@ use crate::policy::{Policy, Scope};
 use crate::record::ResolverKind;
 use crate::resolver::resolver_name::{name_of, spec};
 use crate::resolver::roster::{Freshness, MEMBER_OF};
+use crate::text::distinct;
 use crate::text::shell::shell_quote;
 use crate::user::{PolicyName, ResolverSpec};
 
@@ -54,7 +55,7 @@ impl Request for CheckConditions {
                 findings.extend(shut_out(&configuration));
             }
         }
-        Ok(without_duplicates(findings))
+        Ok(distinct(findings))
     }
 }
 

@@ -77,14 +77,3 @@ impl Finding {
         }
     }
 }
-
-/// Keeps the first of equal findings.
-pub(super) fn without_duplicates(findings: Vec<Finding>) -> Vec<Finding> {
-    let mut unique = Vec::new();
-    for finding in findings {
-        if !unique.contains(&finding) {
-            unique.push(finding);
-        }
-    }
-    unique
-}

@@ -29,6 +29,7 @@ use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::PolicyV1;
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::settings::masking::mask;
+use crate::text::distinct;
 use crate::user::{ApplicationName, PolicyName, RealmName};
 
 /// Evaluates a policy as if it were stored, without saving it.
@@ -229,13 +230,7 @@ const fn is_user_scope(scope: Scope) -> bool {
 }
 
 fn actions(policy: &Policy) -> Vec<Box<str>> {
-    let mut names = Vec::new();
-    for (key, _) in parse_items(&policy.fields.action).unwrap_or_default() {
-        if !names.contains(&key) {
-            names.push(key);
-        }
-    }
-    names
+    distinct(parse_items(&policy.fields.action).unwrap_or_default().into_iter().map(|(key, _)| key))
 }
 
 /// Returns the masked value of an action. If a policy cannot be parsed, returns `None`; the explanation has the
