@@ -172,7 +172,7 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
     challenge::first_factor::follow_writes(cx);
     challenge::end_with_changed_pins(cx);
     undo::later_changes::supersede_entries(cx);
-    tokens::ownership::changes::record_changes(cx)?;
+    tokens::ownership::record_changes(cx)?;
     tokens::suspension::follow_writes(cx);
     tokens::leaver_marks::update_marks(cx);
     tokens::owner_notices::notify_owners(cx);

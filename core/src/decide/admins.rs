@@ -2,7 +2,6 @@
 
 pub mod api_key;
 pub mod audit_access;
-mod common_passwords;
 pub mod local_accounts;
 pub mod mfa;
 pub mod own_password;

@@ -8,7 +8,6 @@ pub mod monitoring;
 pub mod policy;
 pub mod provider;
 pub mod radius_clients;
-mod sealed_display;
 pub mod self_enrollment;
 pub mod settings;
 pub mod setup_checklist;
@@ -16,3 +15,12 @@ pub mod sinks;
 pub mod strict;
 pub mod submission;
 pub mod subscription;
+
+use data_encoding::HEXLOWER;
+
+use crate::secret::Sealed;
+
+/// Formats an encrypted value as `<nonce>:<ciphertext>` in hex, without decrypting it.
+fn ciphertext(sealed: &Sealed) -> String {
+    format!("{}:{}", HEXLOWER.encode(&sealed.nonce), HEXLOWER.encode(&sealed.ciphertext))
+}

@@ -9,7 +9,6 @@
 mod eligibility;
 pub mod filter;
 pub(crate) mod later_changes;
-mod limits;
 pub mod list;
 pub mod outcome;
 mod permissions;

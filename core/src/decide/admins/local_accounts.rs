@@ -3,7 +3,6 @@
 pub use tessera_proto::ListAdmins;
 use tessera_texts::text;
 
-use super::common_passwords::is_common_password;
 use super::roles::{self, RoleHolder, RoleParams, SetRole};
 use super::set_audit_user;
 use super::token_requirement::{end_exceptions, exempt};
@@ -238,6 +237,17 @@ impl Request for AddAdminWithRole {
         }
         Ok(())
     }
+}
+
+/// The passwords that attackers try first: the source and its license,
+/// a separator, and then one password per line.
+const COMMON_PASSWORDS: &str = include_str!("common_passwords.txt");
+
+fn is_common_password(password: &SecretText) -> bool {
+    COMMON_PASSWORDS
+        .lines()
+        .skip_while(|line| *line != "-----")
+        .any(|common| common.eq_ignore_ascii_case(password.expose()))
 }
 
 #[cfg(test)]

@@ -2,8 +2,7 @@
 
 pub(crate) mod bindings;
 pub(crate) mod groups;
-pub(crate) mod holder_status;
-mod list;
+pub(crate) mod list;
 mod params;
 mod renamed_users;
 pub(crate) mod store;
@@ -25,8 +24,7 @@ use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
 pub use bindings::{BindRole, unbound_roles};
-pub use holder_status::HolderStatus;
-pub use list::RoleEntry;
+pub use list::{HolderStatus, RoleEntry};
 pub use params::RoleParams;
 pub use tessera_proto::{ListRoles, RemoveRole, RoleHolder};
 

@@ -17,7 +17,7 @@ use super::masking::masked;
 use super::{application, history, roles, safety, write};
 use crate::configuration::Configuration;
 use crate::context::Context;
-use crate::decide::admins::roles::holder_status::ended_role_warnings;
+use crate::decide::admins::roles::list::ended_role_warnings;
 use crate::decide::admins::token_lockout;
 use crate::decide::rights::{escalation, has_all_rights};
 use crate::decide::size_limits;

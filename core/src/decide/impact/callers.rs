@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-use super::draft::Draft;
+use super::Draft;
 use super::report::{Effect, Uncertainty};
 use crate::algo::radius::nas_identifier::NasKey;
 use crate::audit::distinct_logins::DistinctLogin;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use smol_str::SmolStr;
 
+use super::Draft;
 use super::callers::{Callers, lost_connection};
-use super::draft::Draft;
 use super::lookups::{LOOKUPS_MAX, Lookups};
 use super::report::{Effect, Impact, Omission, Person, Service, Uncertainty};
 use super::unevaluated::unevaluated_changes;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::draft::Draft;
+use super::Draft;
 use super::report::Uncertainty;
 use crate::audit::distinct_logins::DistinctLogin;
 use crate::context::Context;

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::draft::Draft;
+use super::Draft;
 use super::report::Omission;
 use crate::configuration::{ALIAS_PREFIX, Configuration};
 use crate::policy::Scope;

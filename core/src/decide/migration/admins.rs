@@ -2,9 +2,9 @@
 
 use serde::Deserialize;
 
-use super::access::require_owner;
 use super::fields::fingerprint;
 use super::outcome::{Outcome, finish_batch};
+use super::require_owner;
 use crate::algo::foreign_hash::ForeignHash;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Intent, Request};

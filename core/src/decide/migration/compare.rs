@@ -2,9 +2,9 @@
 
 use tessera_proto::migration::{ComparisonState, TokenComparison};
 
-use super::access::require_owner;
 use super::draft::{References, convert, parse_serial};
 use super::fields::Field;
+use super::require_owner;
 use super::source::SourceToken;
 use super::tokens::{ExistingToken, was_deleted};
 use crate::context::{Context, Request};

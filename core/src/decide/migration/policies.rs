@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use serde::Deserialize;
 
-use super::access::require_owner;
 use super::fields::{encode, fingerprint};
 use super::outcome::{Outcome, finish_batch};
+use super::require_owner;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;

@@ -6,8 +6,8 @@ use tessera_proto::migration::{
     GetMigrationStatus, ListMigrationChanges, MigrationStatus, TokenChange, TokenChanges, TokenOrigin,
 };
 
-use super::access::require_owner;
 use super::fields::{Field, FieldReader};
+use super::require_owner;
 use crate::algo::foreign_hash::ForeignHash;
 use crate::context::{Context, Request};
 use crate::decision::Stop;

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use super::access::require_owner;
 use super::draft::{ConvertedToken, References, convert, parse_serial};
 use super::fields::{Field, FieldReader};
 use super::outcome::{Outcome, finish_batch};
+use super::require_owner;
 use super::source::SourceToken;
-use super::usage;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Intent, Request};
 use crate::decide::otp_key::is_same_seed;
+use crate::decide::usage::lockout;
 use crate::decision::{Refusal, Stop};
-use crate::record::{MigratedTokenV1, TokenType, TokenV1, UsageV1, key};
+use crate::record::{MigratedTokenV1, TokenType, TokenV1, UsageV1, key, token_info};
 use crate::secret::{SecretText, constant_time_eq};
 use crate::token::{seed_text, tan};
 use crate::user::Serial;
@@ -135,13 +135,9 @@ impl ExistingToken {
             }
         }
         if !differences.contains(&Field::Seed) {
-            usage::advance(&mut merged_usage, &token, converted);
+            advance_usage(&mut merged_usage, &token, converted);
             if let Some(baseline) = &baseline {
-                usage::sync_fail_count(
-                    &mut merged_usage,
-                    baseline.source_fail_count,
-                    source.usage.fail_count,
-                );
+                sync_fail_count(&mut merged_usage, baseline.source_fail_count, source.usage.fail_count);
             }
         }
         let is_behind = merged_usage != *stored_usage;
@@ -151,8 +147,7 @@ impl ExistingToken {
     /// Returns the old server's token, but with Tessera's seed, usage and PIN hash where they still apply.
     fn merge_into(self, mut converted: ConvertedToken) -> ConvertedToken {
         if !self.differences.contains(&Field::Seed) {
-            let next_counter =
-                usage::rescale_counter(self.merged_usage.next_counter, &self.token, &converted.token);
+            let next_counter = rescale_counter(self.merged_usage.next_counter, &self.token, &converted.token);
             converted.usage = UsageV1 { next_counter, ..self.merged_usage };
             converted.token.seed.clone_from(&self.token.seed);
             converted.token.created_at = self.token.created_at;
@@ -222,5 +217,41 @@ fn audit_row(source: &SourceToken, outcome: &Outcome) -> AuditRowV1 {
         realm: source.realms.first().map_or("", String::as_str).into(),
         info: outcome.name().into(),
         ..AuditRowV1::default()
+    }
+}
+
+/// Advances `usage`, which belongs to `token`, past all logins that the old server has seen.
+fn advance_usage(usage: &mut UsageV1, token: &TokenV1, source: &ConvertedToken) {
+    let counter = rescale_counter(source.usage.next_counter, &source.token, token);
+    let source = &source.usage;
+    // The server that saw the latest OTP has the better estimate of the clock drift.
+    if counter > usage.next_counter {
+        (usage.next_counter, usage.time_shift, usage.auto_resync) = (counter, source.time_shift, None);
+    }
+    usage.count_auth = usage.count_auth.max(source.count_auth);
+    usage.count_auth_success = usage.count_auth_success.max(source.count_auth_success);
+    usage.last_match_at = usage.last_match_at.max(source.last_match_at);
+    usage.last_success_at = usage.last_success_at.max(source.last_success_at);
+}
+
+/// Applies a change in the old server's fail counter from `before` to `now`. An unchanged counter does not undo a reset
+/// in Tessera, and a reset on the old server does not erase failures that Tessera has counted.
+fn sync_fail_count(usage: &mut UsageV1, before: u32, now: u32) {
+    if now > before {
+        usage.fail_count = usage.fail_count.max(now);
+    } else if now < before && usage.fail_count == before {
+        lockout::clear_lockout(usage);
+        usage.fail_count = now;
+    }
+}
+
+/// Converts a TOTP counter between two versions of a token, whose time steps may differ.
+fn rescale_counter(counter: u64, from: &TokenV1, to: &TokenV1) -> u64 {
+    let step = |token: &TokenV1| token_info::limit(&token.info, "timeStep").ok().flatten();
+    match (step(from), step(to)) {
+        (Some(old), Some(new)) if to.token_type == TokenType::Totp && old != new => {
+            counter.saturating_mul(old).div_ceil(new)
+        }
+        _ => counter,
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::access::require_owner;
+use super::require_owner;
 use crate::context::{Context, Request};
 use crate::decide::users::resolver::{SetResolver, draft_resolver};
 use crate::decision::facts::{Answer, LongList, Question};

@@ -9,7 +9,6 @@
 mod administrators;
 mod applications;
 pub mod audit_log;
-mod certificates;
 mod cluster;
 mod conditions;
 mod faults;
@@ -17,7 +16,6 @@ pub(crate) mod finding;
 pub(super) mod issuer;
 mod leavers;
 pub mod members;
-mod namesakes;
 mod policies;
 mod providers;
 #[cfg(test)]
@@ -28,8 +26,9 @@ pub mod settings;
 mod tests;
 pub(super) mod tokens;
 
-pub use self::certificates::{CertificateExpiry, EXPIRY_WARNING_DAYS};
-pub use self::cluster::{ClusterFacts, KeyFileState, NodeFacts, check_cluster};
+pub use self::cluster::{
+    CertificateExpiry, ClusterFacts, EXPIRY_WARNING_DAYS, KeyFileState, NodeFacts, check_cluster,
+};
 pub use self::conditions::CheckConditions;
 pub use self::faults::{Fault, FaultKind, check_connection_faults, check_member_faults, check_sinks};
 pub use self::finding::{AffectedObject, Finding, Severity};
@@ -73,7 +72,7 @@ impl Request for CheckConfiguration {
         findings.extend(administrators::check_spare_token(cx));
         findings.extend(administrators::check_role_holders(cx)?);
         findings.extend(resolvers::unavailable(cx)?);
-        let logins = [conditions::check_all(cx)?, applications::check(cx)?, namesakes::check(cx)?];
+        let logins = [conditions::check_all(cx)?, applications::check(cx)?, resolvers::check_namesakes(cx)?];
         findings.extend(distinct(logins.concat()));
         Ok(findings)
     }

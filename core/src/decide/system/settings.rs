@@ -2,7 +2,6 @@
 
 mod conditional_update;
 mod flat_table;
-mod public_url;
 mod warnings;
 
 use tessera_texts::text;

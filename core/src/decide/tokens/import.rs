@@ -4,13 +4,11 @@
 //! decreases. An interrupted import can therefore be rerun in full without making any OTP valid again. Another seed
 //! replaces a stored one only on request, and the undo journal keeps the old token.
 
-mod correction;
 mod existing;
-mod known_seeds;
 mod limits;
 mod owners;
+mod serial_choice;
 mod used_otps;
-mod yubikey_serials;
 
 use std::sync::Arc;
 
@@ -40,10 +38,10 @@ use crate::token::init::Init;
 use crate::token::{TokenDraft, UriNames, serial, tan};
 use crate::user::{Owner, RealmName, Serial};
 
-use known_seeds::KnownSeeds;
 pub use limits::AddedTokens;
 use limits::{IncomingToken, Limits};
 use owners::{ResolvedOwners, Rights};
+use serial_choice::KnownSeeds;
 use tessera_texts::text;
 
 /// The range of plausible time steps, in seconds. A smaller number is probably an OTP length in the wrong column.
@@ -170,7 +168,7 @@ impl ImportBatch {
                 target.owners.for_row(row).ok().flatten().and_then(|user| known_seeds.find(cx, row, user));
             let serial = match &known {
                 Some(serial) => serial.as_str(),
-                None => yubikey_serials::choose_serial(cx, row)?,
+                None => serial_choice::choose_serial(cx, row)?,
             };
             let outcome = match self.enroll(cx, target, (row, serial), &mut limits) {
                 Ok(outcome) => outcome,

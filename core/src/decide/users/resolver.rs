@@ -3,9 +3,7 @@
 mod application_groups;
 mod config_keys;
 mod connection_test;
-mod draft_test;
 mod import_users;
-mod link_accounts;
 mod migrate_tokens;
 mod parameters;
 mod replace;
@@ -31,12 +29,13 @@ use crate::record::{Key, Parameter, ResolverV1};
 use crate::user::{RealmName, ResolverName, ResolverSpec};
 
 pub(crate) use self::config_keys::ResolverField;
-pub use self::connection_test::{TestResolver, TestResolverReply};
-pub(crate) use self::draft_test::draft_resolver;
-pub use self::draft_test::{TestDraftConnection, TestResolverDraft, UserSample};
+pub use self::connection_test::{
+    TestDraftConnection, TestResolver, TestResolverDraft, TestResolverReply, UserSample,
+};
 pub use self::import_users::{ImportUsers, stored_users};
 pub use self::migrate_tokens::{MigrateResolver, MigrationSummary};
 
+pub(crate) use self::connection_test::draft_resolver;
 pub use self::save::SetResolver;
 pub(crate) use self::save::check_loadable;
 

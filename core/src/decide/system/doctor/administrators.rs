@@ -4,7 +4,7 @@ use tessera_texts::text;
 
 use super::finding::{AffectedObject, Finding};
 use crate::context::Context;
-use crate::decide::admins::roles::holder_status::{HolderStatus, holder_statuses};
+use crate::decide::admins::roles::list::{HolderStatus, holder_statuses};
 use crate::decide::admins::token_lockout::{BEFORE, OwnerAccess, is_owner};
 use crate::decide::person::administrator::{exemption, has_token};
 use crate::decide::rights::grants::local_admins;

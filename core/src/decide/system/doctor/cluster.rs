@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use tessera_texts::{Text, text};
 
 use super::audit_log;
-use super::certificates::{self, CertificateExpiry};
 use super::finding::{AffectedObject, Finding};
 use crate::audit::AuditProblem;
 use crate::text::localized::node_list;
@@ -62,7 +61,7 @@ pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
     let audit_finding = |node: &NodeFacts| Some(audit_log::problem(node.id, node.audit_problem?));
     findings.extend(cluster.nodes.iter().filter_map(audit_finding));
     let expiries = cluster.nodes.iter().map(|node| (node.id, node.certificates));
-    findings.extend(certificates::check(expiries, cluster.now));
+    findings.extend(check_certificates(expiries, cluster.now));
     // A client that trusts one issuer cannot fail over to a node of another.
     let issuers = differing(&cluster.nodes, |node| node.https_issuer.as_ref());
     findings.extend(issuers.map(|(nodes, other)| issuers_differ(&nodes, other)));
@@ -202,4 +201,74 @@ pub(super) fn nodes_unreachable(nodes: &[u64]) -> Finding {
 
 fn restart_advice() -> Text {
     text!(doctor_restart_each_unreachable_node)
+}
+
+/// Certificates that expire within this many days are reported.
+pub const EXPIRY_WARNING_DAYS: i64 = 30;
+/// A certificate that expires within this many days is a serious finding. The margin allows for holidays.
+const EXPIRY_SERIOUS_DAYS: i64 = 7;
+const SECONDS_PER_DAY: u64 = 86_400;
+
+/// Expiry times of a node's certificates. A field is `None` if the certificate is absent or not reported.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CertificateExpiry {
+    pub ca: Option<UnixMillis>,
+    /// When the node's certificate for mutual TLS expires.
+    pub node: Option<UnixMillis>,
+    pub https: Option<UnixMillis>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Certificate {
+    Ca,
+    Node,
+    Https,
+}
+
+/// Groups certificates by kind and expiry date, because nodes share the CA and often other certificates too.
+pub(super) fn check_certificates(
+    nodes: impl Iterator<Item = (u64, CertificateExpiry)>,
+    now: UnixMillis,
+) -> Vec<Finding> {
+    let mut groups: BTreeMap<(Certificate, UnixMillis), Vec<u64>> = BTreeMap::new();
+    for (id, CertificateExpiry { ca, node, https }) in nodes {
+        for (certificate, end) in
+            [(Certificate::Ca, ca), (Certificate::Node, node), (Certificate::Https, https)]
+        {
+            if let Some(end) = end {
+                groups.entry((certificate, end)).or_default().push(id);
+            }
+        }
+    }
+    let findings = groups.into_iter().filter_map(|((certificate, expires_at), nodes)| {
+        let seconds = i128::from(expires_at.seconds()) - i128::from(now.seconds());
+        let days_left = i64::try_from(seconds.div_euclid(SECONDS_PER_DAY.into())).ok()?;
+        (days_left < EXPIRY_WARNING_DAYS).then(|| expiring(certificate, &nodes, expires_at, days_left))
+    });
+    findings.collect()
+}
+
+fn expiring(certificate: Certificate, nodes: &[u64], expires_at: UnixMillis, days_left: i64) -> Finding {
+    let (code, kind, fix) = match certificate {
+        Certificate::Ca => {
+            ("ca_certificate_expiry", text!(common_ca_certificate), text!(doctor_issue_new_ca_with))
+        }
+        Certificate::Node => (
+            "node_certificate_expiry",
+            text!(doctor_node_certificate),
+            text!(doctor_after_tessera_setup_node),
+        ),
+        Certificate::Https => {
+            ("https_certificate_expiry", text!(doctor_https_certificate), text!(doctor_replace_files_in_http))
+        }
+    };
+    let (listed, date) = (node_list(nodes), expires_at.format("%F"));
+    let tense = match days_left < 0 {
+        true => text!(doctor_expired_on_date, date),
+        false => text!(doctor_expires_on_date, date),
+    };
+    let message = text!(doctor_kind_listed_tense, kind, listed, tense);
+    Finding::warning(code, message, fix)
+        .about(AffectedObject::Node, nodes)
+        .serious_if(days_left < EXPIRY_SERIOUS_DAYS)
 }

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::certificates::{self, CertificateExpiry};
+use super::cluster::CertificateExpiry;
 use super::finding::Finding;
 use super::tests::{findings, hardened_state, policy, store};
 use super::tokens::AffectedTokens;
 use super::{
     administrators, applications, audit_log, cluster, conditions, faults, issuer, leavers, members,
-    namesakes, providers, resolvers, settings,
+    providers, resolvers, settings,
 };
 use crate::audit::AuditProblem;
 use crate::configuration::fields::ignored_settings::{IgnoredSetting, Reason};
@@ -94,7 +94,7 @@ fn login_examples() -> Vec<Example> {
         ),
         (resolvers::unchecked(&"staff".into()), ""),
         (
-            namesakes::organization_unset(&"pilot".into(), &BTreeSet::from(["staff".into()]), 12),
+            resolvers::organization_unset(&"pilot".into(), &BTreeSet::from(["staff".into()]), 12),
             "See [organizations](login-rules.md#organizations). It uses the cached user lists.",
         ),
         (applications::grace_period("vpn", UnixMillis::from_seconds(1_900_000_000)), ""),
@@ -176,7 +176,7 @@ fn cluster_examples() -> Vec<Example> {
         (UnixMillis::from_seconds(1_780_000_000), Some(UnixMillis::from_seconds(1_900_000_000)));
     let expiring = |ca, node, https| {
         let nodes = [(1, CertificateExpiry { ca, node, https })].into_iter();
-        certificates::check(nodes, UnixMillis::from_seconds(1_898_272_000)).remove(0)
+        cluster::check_certificates(nodes, UnixMillis::from_seconds(1_898_272_000)).remove(0)
     };
     let expiry = "It appears 30 days before the [certificate](../operations/certificates.md) expires, \
         and is serious in the last 7 days.";

@@ -6,7 +6,7 @@
 use super::{DelProvider, ProviderParams, SetProvider, check_class};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
-use crate::decide::system::sealed_display::ciphertext;
+use crate::decide::system::ciphertext;
 use crate::decision::{Refusal, Stop};
 use crate::record::{Channel, ProviderV1, SettingValue, key};
 use crate::secret::SecretText;

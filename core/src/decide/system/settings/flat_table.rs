@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::configuration::Configuration;
+use crate::decide::system::ciphertext;
 use crate::decide::system::provider::is_legacy_provider;
-use crate::decide::system::sealed_display::ciphertext;
 use crate::decide::users::resolver::{ResolverField, display_parameter};
 use crate::policy::masking::mask_actions;
 use crate::record::SettingValue;

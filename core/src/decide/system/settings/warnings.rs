@@ -1,14 +1,16 @@
 //! Finds the entries that a request stores although they will not work as written.
 
-use super::{LegacyProviderKey, MANAGED_KEYS, public_url, writable_key};
+use super::{LegacyProviderKey, MANAGED_KEYS, writable_key};
 use crate::configuration::Configuration;
 use crate::context::Context;
+use crate::decide::stored::sessions;
 use crate::decision::Refusal;
-use crate::record::{Channel, Key, Record, SettingValue, key};
+use crate::record::{Channel, IndexKey, Key, Record, SessionStage, SessionV1, SettingValue, TokenType, key};
 use crate::settings::branding::is_branding_key;
 use crate::settings::organizations::organization_resolver;
 use crate::settings::user_lookup::first_resolver_realm;
 use crate::settings::{DEFAULT_REALM, check, find, nearest_key, needs_plaintext};
+use crate::text::url::Url;
 use crate::user::RealmName;
 
 const WARNINGS_MAX: usize = 20;
@@ -70,7 +72,7 @@ pub(super) fn public_url_warnings(cx: &mut Context<'_>) -> Vec<String> {
     }
     let after = cx.view.pending_configuration(Some(before.policies.clone()));
     let (old, new) = (before.settings.selfservice_url(), after.settings.selfservice_url());
-    let dependents = public_url::dependents(cx, old, new);
+    let dependents = dependents(cx, old, new);
     issuer_warning(&before, &after).into_iter().chain(dependents).collect()
 }
 
@@ -133,4 +135,30 @@ fn problem(name: &str, value: &SettingValue) -> Option<String> {
         return Some(format!("must be {first} or {second} to enroll authenticator apps"));
     }
     check(name, text).err().map(|problem| format!("has an invalid value: {problem}"))
+}
+
+/// Counts what depends on the public URL that is being replaced.
+///
+/// A phone knows only the URL from its pairing, a passkey is bound to a domain, and a link has been sent.
+fn dependents(cx: &Context<'_>, old: &str, new: &str) -> Option<String> {
+    let (old, new) = (Url::parse(old)?, Url::parse(new));
+    if new.is_some_and(|new| new.scheme == old.scheme && new.authority.eq_ignore_ascii_case(old.authority)) {
+        return None;
+    }
+    let state = cx.view.untracked_state();
+    let count = |token_type| state.index_len(&IndexKey::TokensOfType(token_type));
+    let is_same_host = new.is_some_and(|new| new.host.eq_ignore_ascii_case(old.host));
+    let (phones, passkeys) = (
+        count(TokenType::Push) + count(TokenType::Qr),
+        if is_same_host { 0 } else { count(TokenType::Fido2) },
+    );
+    let is_open =
+        |session: &SessionV1| session.stage == SessionStage::Invited && cx.facts.now < session.expires_at;
+    let invitations = sessions::all(state).filter(|session| is_open(session.base())).count();
+    (phones + passkeys + invitations > 0).then(|| {
+        format!(
+            "keep serving {}://{}, because these may depend on it: phones: {phones}, passkeys: {passkeys}, open invitations: {invitations}",
+            old.scheme, old.host.to_owned() + &old.port.map(|port| format!(":{port}")).unwrap_or_default()
+        )
+    })
 }

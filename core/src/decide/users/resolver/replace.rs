@@ -11,8 +11,7 @@ use tessera_texts::text;
 use self::conditions::Translator;
 
 use self::differences::{Comparison, Restriction};
-use super::link_accounts::UserIdMap;
-use super::migrate_tokens::{Case, MoveRequest, MovedUsers};
+use super::migrate_tokens::{Case, MoveRequest, MovedUsers, UserIdMap};
 use crate::context::{Context, Intent, Move, Request};
 use crate::decide::admins::roles;
 use crate::decide::directory::resolver_history;

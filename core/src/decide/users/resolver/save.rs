@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use tessera_texts::text;
 
-use super::link_accounts::link_moved;
-use super::migrate_tokens::{Case, map_user_ids, move_subjects, move_tokens};
+use super::migrate_tokens::{Case, link_moved, map_user_ids, move_subjects, move_tokens};
 use super::parameters::{
     ParameterReader, PreviousResolver, changes_directory, changes_user_ids, plain_text, reseal_for_rename,
 };

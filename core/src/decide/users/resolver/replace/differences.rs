@@ -6,11 +6,11 @@ use std::sync::Arc;
 use tessera_proto::RuleDifference;
 use tessera_texts::text;
 
-use super::super::link_accounts::UserIdMap;
 use super::super::migrate_tokens::MoveRequest;
 use crate::context::Context;
 use crate::decide::directory::roster_search::roster;
 use crate::decide::directory::search_resolver;
+use crate::decide::users::resolver::migrate_tokens::UserIdMap;
 use crate::decision::{Refusal, Stop};
 use crate::policy::condition::user::UserCondition;
 use crate::policy::{Directory, Identity};
