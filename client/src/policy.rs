@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use tessera_proto::ExpectedLogin;
 
 use crate::client::Client;
-use crate::diagnosis::ExpectedLogin;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::{ErrorBody, Reply};

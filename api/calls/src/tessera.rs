@@ -21,3 +21,4 @@ pub(crate) mod routes;
 mod sinks;
 mod undo;
 mod user_status;
+mod why;

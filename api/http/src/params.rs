@@ -244,6 +244,8 @@ impl Params {
         }
         operation::read(|&Param { name, kind, .. }| match kind {
             ParamType::Secret => self.take_text(name).map(Into::into),
+            // The pipeline keeps `client` apart from the other parameters.
+            ParamType::Text if name == "client" => self.text(name).map(Into::into),
             // A text that is a comma-separated list may also be sent as a list.
             ParamType::Text | ParamType::File => self.has(name).then(|| self.list(name).join(",").into()),
             // A form sends an empty element for a list that may have none.

@@ -1,12 +1,11 @@
 //! Describes the outcome of a login's dry run.
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::login::dry_run::{Acceptance, Outcome, Rejection};
 use tessera_core::record::{FirstFactor, TokenType};
 use tessera_core::user::ApplicationName;
+use tessera_proto::ExpectedLogin;
 use tessera_texts::{Language, msg, say};
 
 use crate::audit::labels::reason_label;
@@ -75,42 +74,26 @@ fn circumstance(acceptance: &Acceptance, language: Language) -> &'static str {
     }
 }
 
-/// What a login with correct credentials would lead to.
-#[derive(Serialize, JsonSchema)]
-pub struct ExpectedLogin {
-    /// `null` for a client that belongs to no application.
-    application: Option<String>,
-    /// `accepted`, `rejected`, `forwarded` or `unknown`.
-    result: &'static str,
-    /// The reason code that the audit log would show.
-    reason: Option<&'static str>,
-    /// `password`, `pin` or `application`.
-    first_factor: Option<&'static str>,
-    /// The types of the accepted tokens.
-    methods: Vec<&'static str>,
-    /// The fewest factors with which the user is accepted.
-    factors: Option<u8>,
-    message: String,
-}
-
-impl ExpectedLogin {
-    #[must_use]
-    pub fn new(application: Option<&ApplicationName>, outcome: &Outcome) -> Self {
-        let (result, reason, acceptance) = match outcome {
-            Outcome::Accepted(acceptance) => ("accepted", None, Some(acceptance)),
-            Outcome::Rejected(Rejection::Reason(reason)) => ("rejected", Some(reason.code()), None),
-            Outcome::Rejected(Rejection::Error(_)) => ("rejected", None, None),
-            Outcome::Forwarded => ("forwarded", None, None),
-            Outcome::Unknown(cause) => ("unknown", Some(cause.code()), None),
-        };
-        Self {
-            application: application.map(ToString::to_string),
-            result,
-            reason,
-            first_factor: acceptance.and_then(|found| found.first_factor).map(FirstFactor::name),
-            methods: acceptance.iter().flat_map(|found| &found.methods).map(|method| method.name()).collect(),
-            factors: acceptance.map(|found| found.factors),
-            message: describe(outcome, Language::En),
-        }
+#[must_use]
+pub fn expected_login(application: Option<&ApplicationName>, outcome: &Outcome) -> ExpectedLogin {
+    let (result, reason, acceptance) = match outcome {
+        Outcome::Accepted(acceptance) => ("accepted", None, Some(acceptance)),
+        Outcome::Rejected(Rejection::Reason(reason)) => ("rejected", Some(reason.code()), None),
+        Outcome::Rejected(Rejection::Error(_)) => ("rejected", None, None),
+        Outcome::Forwarded => ("forwarded", None, None),
+        Outcome::Unknown(cause) => ("unknown", Some(cause.code()), None),
+    };
+    ExpectedLogin {
+        application: application.map(ToString::to_string),
+        result: result.to_owned(),
+        reason: reason.map(str::to_owned),
+        first_factor: acceptance.and_then(|found| found.first_factor).map(|factor| factor.name().to_owned()),
+        methods: acceptance
+            .iter()
+            .flat_map(|found| &found.methods)
+            .map(|method| method.name().to_owned())
+            .collect(),
+        factors: acceptance.map(|found| found.factors),
+        message: describe(outcome, Language::En),
     }
 }

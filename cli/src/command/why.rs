@@ -1,9 +1,10 @@
 //! `tessera why`: explain why a user cannot log in.
 
 use clap::Args;
-use serde_json::{Value, json};
-use tessera_client::DiagnosedToken;
-use tessera_client::{Client, Diagnosis, ExpectedLogin, LastLogin, UnfamiliarFailures, UserRef};
+use serde_json::json;
+use tessera_client::{
+    Client, DiagnoseUser, DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, UnfamiliarFailures,
+};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::diagnosis::DiagnosisReason as Reason;
@@ -18,25 +19,13 @@ use crate::output::{self, Format};
     after_help = "Examples:\n  tessera why alice\n  tessera why alice --app vpn\n  tessera why alice --realm office --client 192.0.2.1"
 )]
 pub(crate) struct WhyArgs {
-    /// User's login
-    #[arg(value_name = "LOGIN")]
-    owner: String,
-    /// User's realm [default: the default realm]
-    #[arg(long)]
-    realm: Option<String>,
-    /// Address the user logs in from; if omitted, policies limited to specific addresses also apply
-    #[arg(long, value_name = "ADDRESS")]
-    client: Option<String>,
-    /// Application the user logs in to [default: list the result at each]
-    #[arg(long, value_name = "NAME")]
-    app: Option<String>,
+    #[command(flatten)]
+    request: DiagnoseUser,
 }
 
 impl WhyArgs {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let user = UserRef { realm: self.realm, ..UserRef::new(self.owner) };
-        let reply = client.why(&user, self.client.as_deref(), self.app.as_deref()).await;
-        let diagnosis = reply.inspect_err(super::audit::note_if_unavailable)?;
+        let diagnosis = client.run(&self.request).await.inspect_err(super::audit::note_if_unavailable)?;
         match format {
             Format::Json => output::json(&json!(diagnosis))?,
             Format::Text => print(&diagnosis),
@@ -46,18 +35,15 @@ impl WhyArgs {
 }
 
 fn print(diagnosis: &Diagnosis) {
-    let detail = |path: &str| diagnosis.details.pointer(path).and_then(Value::as_str);
     headlines(diagnosis).iter().for_each(|line| output::line(line));
-    for (label, text) in person::lines(&diagnosis.details) {
+    for (label, text) in person::lines(diagnosis) {
         output::line(&format!("{label}: {text}"));
     }
-    if let Some(problem) = detail("/hash_problem") {
+    if let Some(problem) = &diagnosis.hash_problem {
         output::line(&format!("password logins, including the portal, will fail: {problem}"));
     }
-    for (serial, problem) in
-        diagnosis.details.get("recipient_problems").and_then(Value::as_object).into_iter().flatten()
-    {
-        output::line(&format!("cannot send the OTP of {serial}: {}", problem.as_str().unwrap_or_default()));
+    for (serial, problem) in &diagnosis.recipient_problems {
+        output::line(&format!("cannot send the OTP of {serial}: {problem}"));
     }
     let unreported = diagnosis.password_problem.as_deref().filter(|problem| *problem != diagnosis.reason);
     if let Some(problem) = unreported.and_then(FailureReason::from_code) {
@@ -78,11 +64,11 @@ fn print(diagnosis: &Diagnosis) {
     if !diagnosis.tokens.is_empty() {
         print_tokens(diagnosis);
     }
-    if let Some(cause) = detail("/last_login_unknown/message") {
-        output::line(&format!("the last login is unknown: {cause}"));
+    if let Some(unknown) = &diagnosis.last_login_unknown {
+        output::line(&format!("the last login is unknown: {}", unknown.message));
     }
     if diagnosis.former_factor {
-        print_former_factor(detail("/linked_resolver"));
+        print_former_factor(diagnosis.linked_resolver.as_deref());
     }
 }
 
@@ -163,8 +149,10 @@ fn print_tokens(diagnosis: &Diagnosis) {
     let rows = diagnosis.tokens.iter().map(|token| {
         let is_excluded = diagnosis.application.is_some() && token.reason == Reason::TokenForbidden.name();
         let mut state = if is_excluded { "not allowed here" } else { token_state(token) }.to_owned();
-        if token.reason == Reason::Locked.name() && !token.locked_until.is_empty() {
-            state = format!("{state} until {} UTC", format_seconds(&token.locked_until));
+        if token.reason == Reason::Locked.name()
+            && let Some(end) = &token.locked_until
+        {
+            state = format!("{state} until {} UTC", format_seconds(end));
         }
         vec![token.serial.clone(), token.token_type.clone(), token.description.clone(), state]
     });
@@ -172,9 +160,9 @@ fn print_tokens(diagnosis: &Diagnosis) {
 }
 
 fn label_user(diagnosis: &Diagnosis) -> String {
-    match diagnosis.realm.as_str() {
-        "" => diagnosis.user.clone(),
-        realm => format!("{} in realm {realm}", diagnosis.user),
+    match &diagnosis.realm {
+        None => diagnosis.user.clone(),
+        Some(realm) => format!("{} in realm {realm}", diagnosis.user),
     }
 }
 

@@ -20,4 +20,3 @@ pub(crate) mod testresolver;
 mod token_schema;
 pub(crate) mod unpair;
 pub(crate) mod userlist;
-pub(crate) mod why;

@@ -9,7 +9,7 @@ use tessera_core::policy::catalogue::{access, cluster};
 
 use super::admin::{
     self, copy, find, getsession, init, invite, lifecycle, loadtokens, login, logout, losttoken, owner,
-    resync, set, set_validity, show, testresolver, unpair, userlist, why,
+    resync, set, set_validity, show, testresolver, unpair, userlist,
 };
 use super::api_v2::{realms, resolvers, tokens};
 use super::audit::{auditlog, export, search};
@@ -106,7 +106,6 @@ fn add_token_utility_routes(table: RouteTable) -> RouteTable {
         Any "/admin/checkstatus", ADMIN_CHECKED_IN_HANDLER => admin::check_status::{check_status, CHECK_STATUS};
         Post "/admin/verify", ADMIN_CHECKED_IN_HANDLER => init::{verify, VERIFY};
         Post "/admin/invite", ADMIN_CHECKED_IN_HANDLER => invite::{invite, INVITE};
-        Any "/admin/why", ADMIN_CHECKED_IN_HANDLER => why::{why, WHY};
         Post "/admin/copyTokenPin", ADMIN_CHECKED_IN_HANDLER => copy::{copy_token_pin, COPY_TOKEN_PIN};
         Post "/admin/copyTokenUser", ADMIN_CHECKED_IN_HANDLER => copy::{copy_token_user, COPY_TOKEN_USER};
         Any "/admin/check_serial", SESSION => find::{check_serial, CHECK_SERIAL};

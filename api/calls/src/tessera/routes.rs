@@ -1,8 +1,8 @@
 //! The routes of Tessera's own API. An operation's path is beside its struct, in `tessera-proto`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint::Access::Open;
-use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, Access, requires_action, requires_action_local};
+use tessera_api_http::endpoint::Access::{self, Open};
+use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, requires_action, requires_action_local};
 use tessera_api_http::endpoint_doc::{Content, JsonObject, value, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::router::RouteTable;
@@ -17,7 +17,7 @@ use super::cluster::{backup, join_token, keys, remove, setup, snapshot, status, 
 use super::migration::{self, users as migrated_users};
 use super::{
     audit, block, blocked_sources, config, consistency, doctor, group_list, impact, invitations, leavers,
-    login_stats, lost_rights, radius_clients, sinks, undo, user_status,
+    login_stats, lost_rights, radius_clients, sinks, undo, user_status, why,
 };
 
 const READ: Access = requires_action(&access::READ);
@@ -82,6 +82,7 @@ fn system(table: RouteTable) -> RouteTable {
 fn users(table: RouteTable) -> RouteTable {
     const LIST_OR_CSV: &[Content] = &[value::<proto::UserStatusList>(), Content::Other("text/csv")];
     table
+        .operation(ADMIN_CHECKED_IN_HANDLER, why::why)
         .operation(ADMIN_CHECKED_IN_HANDLER, block::block)
         .operation(ADMIN_CHECKED_IN_HANDLER, block::unblock)
         .operation(ADMIN_CHECKED_IN_HANDLER, block::end_sessions)

@@ -9,7 +9,8 @@ use tessera_core::record::UNVERIFIED_KEY;
 use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{
-    Client, ClientError, Diagnosis, ShowRequest, TokenAction, TokenRow, TokenSelector, UserChange, UserRef,
+    Client, ClientError, DiagnoseUser, Diagnosis, ShowRequest, TokenAction, TokenRow, TokenSelector,
+    UserChange, UserRef,
 };
 
 use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
@@ -295,7 +296,8 @@ const fn describe(change: UserChange) -> &'static str {
 
 /// Returns `None` if the server cannot tell, as LinOTP cannot.
 async fn diagnose(client: &Client, user: &UserRef) -> Option<Diagnosis> {
-    side_request::or_warn("check the user's login status", client.why(user, None, None).await)
+    let request = DiagnoseUser { user: user.clone(), ..DiagnoseUser::default() };
+    side_request::or_warn("check the user's login status", client.run(&request).await)
 }
 
 /// Only a disabled token keeps a user out, and a revoked invitation leaves none.

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use serde_json::json;
-use tessera_client::{Client, TokenSelector, UserQuery, UserRef};
+use tessera_client::{Client, DiagnoseUser, TokenSelector, UserQuery, UserRef};
 
 use crate::command::{person, side_request};
 use crate::output::{self, Format};
@@ -31,19 +31,18 @@ impl Show {
             anyhow::bail!("no resolver returned user {login}; check --realm, or run `tessera why {login}`");
         };
         let owner = UserRef { realm, ..UserRef::new(&user.username) };
-        let diagnosis = side_request::or_warn("read the user's state", client.why(&owner, None, None).await)
-            .unwrap_or_default();
+        let request = DiagnoseUser { user: owner.clone(), ..DiagnoseUser::default() };
+        let diagnosis =
+            side_request::or_warn("read the user's state", client.run(&request).await).unwrap_or_default();
         let tokens = client.selected_tokens(&TokenSelector { serial: None, user: Some(owner) }).await?;
         let mut fields = json!(user).as_object().cloned().unwrap_or_default();
         fields.insert("tokens".to_owned(), tokens.into_iter().map(|token| token.serial).collect());
         if format == Format::Json {
-            for name in ["status", "person"] {
-                fields.extend(diagnosis.details.get(name).map(|value| (name.to_owned(), value.clone())));
-            }
+            fields.extend(diagnosis.status.map(|status| ("status".to_owned(), status.into())));
+            fields.extend(diagnosis.person.map(|person| ("person".to_owned(), json!(person))));
             return output::json(&fields);
         }
-        let state =
-            person::lines(&diagnosis.details).into_iter().map(|(label, text)| vec![label.to_owned(), text]);
+        let state = person::lines(&diagnosis).into_iter().map(|(label, text)| vec![label.to_owned(), text]);
         let rows = fields.into_iter().map(|(name, value)| vec![name, output::to_plain_text(&value)]);
         output::table(&["FIELD", "VALUE"], rows.chain(state));
         Ok(())

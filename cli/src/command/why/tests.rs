@@ -1,3 +1,5 @@
+use serde_json::Value;
+
 use super::*;
 
 #[test]
@@ -20,7 +22,7 @@ fn the_summary_does_not_contradict_the_applications() {
         ("user_forbidden", Some("vpn"), "unknown", "whether alice can log in to vpn is unknown"),
         ("no_token", Some("vpn"), "accepted", "alice can log in to vpn"),
     ] {
-        let applications = json!([{ "application": "vpn", "result": result }]);
+        let applications = json!([{ "application": "vpn", "result": result, "methods": [], "message": "" }]);
         let reply = json!({ "reason": reason, "user": "alice", "application": application, "applications": applications });
         let text = headlines(&serde_json::from_value(reply).unwrap()).concat();
         assert!(text.starts_with(expected), "{text}");
@@ -45,7 +47,7 @@ fn the_summary_suggests_a_remedy() {
         let diagnosis = Diagnosis {
             reason: reason.into(),
             user: "alice".into(),
-            realm: "office".into(),
+            realm: Some("office".into()),
             last_login: (!result.is_empty()).then_some(login),
             ..Diagnosis::default()
         };
@@ -81,7 +83,7 @@ fn the_summary_names_the_rule_that_admits_a_user_without_a_token() {
 fn json_keeps_the_servers_fields_and_adds_the_empty_ones() {
     let mut reply = json!({
         "reason": "ready", "user": "alice", "realm": "office", "rules": [], "tokens": [], "last_login": null,
-        "status": "enrolled", "person": { "state": "enrolled", "accounts": [] },
+        "status": "enrolled", "person": { "state": "enrolled", "reason": "token", "explanation": "", "accounts": [] },
         "applications": [{
             "application": "vpn", "result": "accepted", "reason": null, "first_factor": "pin", "methods": ["totp"],
             "factors": 2, "message": "Can log in",

@@ -19,7 +19,7 @@ use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure
 use tessera_api_ops::config_params::{STRICT, checked, set_policy_request};
 use tessera_api_ops::doctor::policy_warnings;
 use tessera_api_ops::impact;
-use tessera_api_ops::login_outcome::ExpectedLogin;
+use tessera_api_ops::login_outcome::expected_login;
 use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
     ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SetPolicy, SortBy,
@@ -354,7 +354,7 @@ fn describe_verdict(verdict: &Applicability) -> String {
 struct ExpectedLogins {
     /// The user's login from `client`, or without it, at each application and under LinOTP's rules. Needs the scope
     /// `authentication` or `authorization`, and a permission on the realm's tokens.
-    logins: Vec<ExpectedLogin>,
+    logins: Vec<proto::ExpectedLogin>,
 }
 
 pub(crate) const EXPLAIN_POLICY: Doc = Doc::new(
@@ -400,8 +400,7 @@ pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
             reason: describe_verdict(&found.applicability),
         })
         .collect();
-    let logins =
-        reports.iter().map(|one| ExpectedLogin::new(one.application.as_ref(), &one.outcome)).collect();
+    let logins = reports.iter().map(|one| expected_login(one.application.as_ref(), &one.outcome)).collect();
     Ok(reply::success(rows, 1, (!reports.is_empty()).then_some(ExpectedLogins { logins })))
 }
 

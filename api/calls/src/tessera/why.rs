@@ -1,0 +1,114 @@
+//! `/admin/why`: explains why a user cannot log in.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::filled;
+use tessera_api_ops::audit::recent::{Unread, newest_rows};
+use tessera_api_ops::login_outcome::expected_login;
+use tessera_api_ops::person;
+use tessera_core::audit::account::Accounts;
+use tessera_core::audit::login_outcome::LoginResult;
+use tessera_core::audit::search::timestamp;
+use tessera_core::decide::diagnosis::{Diagnose, DiagnosedToken};
+use tessera_core::decide::login::dry_run::{Outcome, Rejection};
+use tessera_core::decide::person::PersonStatus;
+use tessera_node::audit::CheckedAuditRow;
+use tessera_proto as proto;
+use tessera_texts::Language;
+
+pub(crate) async fn why(call: Call, request: proto::DiagnoseUser) -> Result<proto::Diagnosis, Failure> {
+    let application = filled(request.application).as_deref().map(Into::into);
+    // Unlike `request.user`, `call.user()` also accepts the spelling `resconf`.
+    let found = call.run(Diagnose { user: call.user(), client: filled(request.client), application }).await?;
+    let failure = match found.outcome {
+        Outcome::Rejected(Rejection::Reason(reason)) => Some(reason.code().to_owned()),
+        // No field of the reply would show the error, such as an invalid policy.
+        Outcome::Rejected(Rejection::Error(refusal))
+            if found.application.is_none() && found.rules.is_empty() =>
+        {
+            return Err(Failure::Refused { refusal, id: 1 });
+        }
+        Outcome::Rejected(_) | Outcome::Accepted(_) | Outcome::Forwarded | Outcome::Unknown(_) => None,
+    };
+    let (last_row, unread) = match newest_rows(&call.shared.node, found.logins, 1).await {
+        Ok(mut rows) => (rows.pop(), None),
+        Err(Unread::Denied) => (None, Some(("denied", "you may not see this user's logins".to_owned()))),
+        Err(Unread::Unavailable(message)) => (None, Some(("unavailable", message))),
+    };
+    let recipient_problem = |token: &DiagnosedToken| {
+        Some((token.serial.to_string(), token.recipient_problem.as_ref()?.to_string()))
+    };
+    let applications = found.applications.iter().map(|(name, outcome)| expected_login(Some(name), outcome));
+    let unfamiliar_failures = found.protection.tokens.iter().map(|token| proto::UnfamiliarFailures {
+        serial: token.serial.to_string(),
+        attempts: token.attempts,
+        checked: token.checked,
+        locked: token.is_locked,
+        locked_until: token.locked_until.map(timestamp),
+    });
+    Ok(proto::Diagnosis {
+        reason: found.reason.name().to_owned(),
+        failure,
+        former_factor: found.has_former_factor,
+        linked_resolver: found.linked_resolver.as_ref().map(ToString::to_string),
+        password_problem: found.password_problem.map(|problem| problem.name().to_owned()),
+        hash_problem: found.hash_problem.as_ref().map(ToString::to_string),
+        person: found.person.as_ref().map(person_state),
+        status: found.status.map(|status| status.name().to_owned()),
+        user: found.login,
+        realm: found.realm.map(|realm| realm.to_string()),
+        rules: found.rules.into_iter().map(str::to_owned).collect(),
+        recipient_problems: found.tokens.iter().filter_map(recipient_problem).collect(),
+        tokens: found.tokens.into_iter().map(token).collect(),
+        application: found.application.map(|name| name.to_string()),
+        applications: applications.collect(),
+        last_login: last_row.map(|row| last_login(row, &found.accounts)),
+        last_login_unknown: unread
+            .map(|(kind, message)| proto::UnknownLastLogin { kind: kind.to_owned(), message }),
+        familiar_networks: found.protection.familiar_networks.iter().map(ToString::to_string).collect(),
+        unfamiliar_failures: unfamiliar_failures.collect(),
+    })
+}
+
+fn person_state(status: &PersonStatus) -> proto::PersonState {
+    let accounts = status.accounts.iter().map(|(account, matched)| proto::LinkedAccount {
+        resolver: account.resolver.resolver().to_string(),
+        user_id: account.user_id.to_string(),
+        certain: matched.is_certain(),
+        reason: matched.name().to_owned(),
+        explanation: person::match_label(Language::En, *matched).to_owned(),
+    });
+    proto::PersonState {
+        state: status.state().name().to_owned(),
+        reason: status.reason.name().to_owned(),
+        explanation: person::explanation(Language::En, status),
+        blocked_at: status.block.as_ref().map(|block| timestamp(block.at)),
+        accounts: accounts.collect(),
+    }
+}
+
+fn token(token: DiagnosedToken) -> proto::DiagnosedToken {
+    proto::DiagnosedToken {
+        serial: token.serial.to_string(),
+        token_type: token.token_type.stored_name().to_owned(),
+        description: token.description.into(),
+        state: token.state.name().to_owned(),
+        reason: token.reason.name().to_owned(),
+        locked_until: token.locked_until.map(timestamp),
+    }
+}
+
+fn last_login(CheckedAuditRow { row, .. }: CheckedAuditRow, accounts: &Accounts) -> proto::LastLogin {
+    proto::LastLogin {
+        time: timestamp(row.at),
+        uncertain: accounts.is_uncertain(&row),
+        result: row.login_result().map_or("rejected", LoginResult::name).to_owned(),
+        reason: row.failure_reason().map(|reason| reason.code().to_owned()),
+        detail: row.token_failure().map_or_else(
+            || row.action_detail.to_string(),
+            |cause| format!("the application's token request failed: {cause}"),
+        ),
+        serial: row.serial.into(),
+        client: row.client.into(),
+    }
+}
