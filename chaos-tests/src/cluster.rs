@@ -320,8 +320,8 @@ impl Cluster {
     pub async fn leader(&self, client: &TestClient) -> Result<u64> {
         wait::until("one leader in /cluster/status", || async {
             let status = client.client().cluster_status().await.ok()?;
-            let mut leaders = status.nodes.iter().filter(|node| node.reachable && node.role == "leader");
-            let leader = leaders.next()?.id.parse().ok()?;
+            let mut leaders = status.nodes.iter().filter(|node| node.reachable && node.is_leader());
+            let leader = leaders.next()?.id;
             leaders.next().is_none().then_some(leader)
         })
         .await
@@ -337,8 +337,8 @@ impl Cluster {
         }))
         .await;
         let nodes = answers.into_iter().flatten().flat_map(|status| status.nodes);
-        let leaders = nodes.filter(|node| node.reachable && node.role == "leader");
-        leaders.max_by_key(|node| node.term)?.id.parse().ok()
+        let leaders = nodes.filter(|node| node.reachable && node.is_leader());
+        leaders.max_by_key(|node| node.term).map(|node| node.id)
     }
 
     /// Waits until [`Cluster::current_leader`] returns a leader.

@@ -71,7 +71,7 @@ pub use audit::{AuditPage, AuditQuery, AuditRecord};
 pub use backup::Download;
 pub use builder::ClientBuilder;
 pub use client::{Client, Method};
-pub use cluster::{ClusterStatus, NodeHealth, NodeStatus};
+pub use cluster::NodeHealth;
 pub use error::ClientError;
 pub use error_kind::ErrorKind;
 pub use impact::DraftChange;

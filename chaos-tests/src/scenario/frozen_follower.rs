@@ -83,9 +83,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     )
 }
 
-async fn term(client: &TestClient, leader: u64) -> Result<i64> {
+async fn term(client: &TestClient, leader: u64) -> Result<u64> {
     let status = client.client().cluster_status().await?;
-    let node =
-        status.nodes.iter().find(|node| node.id == leader.to_string()).context("the leader is not listed")?;
-    node.term.context("the leader reported no term")
+    let node = status.nodes.iter().find(|node| node.id == leader).context("the leader is not listed")?;
+    Ok(node.term)
 }

@@ -88,11 +88,10 @@ impl ScenarioState<'_> {
 
     /// Waits until the members are exactly `expected` and all of them are voters.
     async fn wait_for_voters(&mut self, expected: &[u64]) -> Result<()> {
-        let expected_ids: Vec<String> = expected.iter().map(ToString::to_string).collect();
         let observer = self.cluster.client_for(expected).await?;
         wait::until(&format!("voters {expected:?}"), || async {
             let status = observer.client().cluster_status().await.ok()?;
-            let ids_match = status.nodes.iter().map(|node| &node.id).eq(&expected_ids);
+            let ids_match = status.nodes.iter().map(|node| &node.id).eq(expected);
             (ids_match && status.nodes.iter().all(|node| node.voter && node.reachable)).then_some(())
         })
         .await?;
@@ -129,7 +128,6 @@ impl ScenarioState<'_> {
     /// Returns a member's cluster address.
     async fn peer_address(&self, id: u64) -> Result<String> {
         let status = self.observer.client().cluster_status().await?;
-        let id = id.to_string();
         let node = status.nodes.into_iter().find(|node| node.id == id).context("there is no such member")?;
         Ok(node.raft_addr)
     }

@@ -61,7 +61,7 @@ async fn wait_for_status_warning(
 ) -> Result<()> {
     wait::until("one leader, three reachable nodes and no failure tolerance", || async {
         let status = client.client().cluster_status().await.ok()?;
-        let leaders = status.nodes.iter().filter(|node| node.role == "leader").count();
+        let leaders = status.nodes.iter().filter(|node| node.is_leader()).count();
         let all_reachable = status.nodes.iter().all(|node| node.reachable);
         (all_reachable && leaders == 1 && status.tolerates == Some(0)).then_some(())
     })

@@ -170,7 +170,7 @@ async fn verify_nodes(admin: AdminClient, allowed_gaps: &[(u64, u64)], format: F
     let status = admin.client.cluster_status().await?;
     let mut nodes = Vec::with_capacity(status.nodes.len());
     for node in status.nodes {
-        nodes.push(sign_and_verify(&admin.client, node.id, node.api_url).await);
+        nodes.push(sign_and_verify(&admin.client, node.id.to_string(), node.api_url).await);
     }
     let mut findings: Vec<String> = nodes.iter().filter_map(describe_violation).collect();
     if findings.is_empty()

@@ -264,7 +264,7 @@ async fn a_token_is_disabled_only_once_across_a_leader_change() {
     env.check("hans", &pin(OTPS[0]), true).await;
     env.check("hans", &pin(OTPS[1]), false).await;
     let status = env.clients[0].cluster_status().await.unwrap();
-    let follower = status.nodes.iter().find(|node| node.role != "leader").unwrap().id.parse().unwrap();
+    let follower = status.nodes.iter().find(|node| !node.is_leader()).unwrap().id;
     env.clients[0].run(&tessera_client::TransferLeadership { node: follower }).await.unwrap();
     for node in 0..env.clients.len() {
         assert_eq!(env.token_state("H1", node).await, (json!(false), json!(1)));

@@ -7,6 +7,14 @@ use serde::{Deserialize, Serialize};
 use crate::operation::{Route, operation};
 use crate::secret::{Secret, plain};
 
+/// Shows the members of the cluster.
+///
+/// Reports this node's view, and also works without quorum.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct GetClusterStatus;
+
+operation!(GetClusterStatus, Route::get("/cluster/status"), ClusterStatus);
+
 /// Issues a join token for a new node.
 ///
 /// The token is shown only once. Each call allocates a new node ID.
@@ -219,4 +227,72 @@ pub struct ComparedState {
     pub digest: Option<String>,
     /// Whether the digest matches that of the node that ran the comparison.
     pub equal: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+pub struct ClusterStatus {
+    pub node: u64,
+    pub leader: Option<u64>,
+    pub quorum: bool,
+    pub term: u64,
+    pub clock_offset_ms: i64,
+    /// The format level the cluster writes.
+    pub format_level: u32,
+    /// Whether any two nodes hold different states, or a node is quarantined. Alert if true.
+    pub diverged: bool,
+    /// How many more voter failures the cluster tolerates; `null` if quorum is already lost.
+    /// Diverged and lagging voters count as failed.
+    pub tolerates: Option<usize>,
+    pub nodes: Vec<NodeStatus>,
+    /// Initial members that have not joined yet.
+    pub expected: Vec<u64>,
+    /// Nodes with a join token that have not joined yet.
+    pub invited: Vec<u64>,
+    /// Problems that need attention soon, such as low disk space or clock skew.
+    pub warnings: Vec<String>,
+}
+
+/// A member as seen by the responding node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[schemars(rename = "ClusterMember")]
+pub struct NodeStatus {
+    pub id: u64,
+    /// The last known `node.name`, or else the host in `raft_addr` without its domain.
+    pub name: String,
+    /// `null` if the member is unreachable.
+    pub role: Option<String>,
+    pub voter: bool,
+    /// The node's membership state: `settled`, `joining` or `leaving`.
+    pub condition: String,
+    /// Why a departing member cannot be removed yet.
+    pub hindrance: Option<String>,
+    pub term: u64,
+    pub last: u64,
+    pub applied: u64,
+    pub snapshot: u64,
+    pub lag: u64,
+    pub version: String,
+    pub reachable: bool,
+    /// The highest format level that the member supports; 0 if it is unreachable.
+    pub supported_level: u32,
+    /// The member's latest checkpoint, or `null` if it has none yet.
+    pub checkpoint: Option<u64>,
+    pub digest: Option<String>,
+    /// The nodes whose state differed from this member's at the last comparison. Alert if this is not empty.
+    pub diverged_from: Vec<u64>,
+    /// Whether the member is quarantined, or differs from another and no majority confirms its state.
+    pub diverged: bool,
+    /// Whether the member is out of service until it is replaced, because its state differed from the majority's.
+    pub quarantined: bool,
+    pub raft_addr: String,
+    pub api_url: String,
+    /// The value of `node.zone`; `null` if it is not set or the node is unreachable.
+    pub zone: Option<String>,
+}
+
+impl NodeStatus {
+    #[must_use]
+    pub fn is_leader(&self) -> bool {
+        self.role.as_deref() == Some("leader")
+    }
 }

@@ -237,12 +237,16 @@ async fn configuration_entries_are_read_and_written() {
 
 #[tokio::test]
 async fn the_cluster_status_is_read() {
-    let status = r#"{"nodes": [{"id": 1, "role": "leader", "term": 3, "last": 120, "applied": 119, "snapshot": null, "lag": 0, "reachable": true}]}"#;
+    let status = r#"{"node": 1, "leader": 1, "quorum": true, "term": 3, "clock_offset_ms": 0, "format_level": 7,
+        "diverged": false, "tolerates": 0, "expected": [], "invited": [], "warnings": [],
+        "nodes": [{"id": 1, "name": "otp1", "role": "leader", "voter": true, "condition": "settled", "term": 3, "last": 120,
+            "applied": 119, "snapshot": 0, "lag": 0, "version": "0.4.0", "reachable": true, "supported_level": 7,
+            "diverged_from": [], "diverged": false, "quarantined": false, "raft_addr": "otp1:7580", "api_url": ""}]}"#;
     let (_server, client) = mock_server(value(status)).await;
     let cluster = client.cluster_status().await.unwrap();
     let node = &cluster.nodes[0];
-    assert_eq!((node.id.as_str(), node.role.as_str(), node.reachable), ("1", "leader", true));
-    assert_eq!((node.term, node.applied, node.snapshot), (Some(3), Some(119), None));
+    assert_eq!((node.id, node.is_leader(), node.reachable), (1, true, true));
+    assert_eq!((node.term, node.applied, node.snapshot), (3, 119, 0));
 }
 
 #[tokio::test]

@@ -136,6 +136,7 @@ fn migration(table: RouteTable) -> RouteTable {
 
 fn cluster(table: RouteTable) -> RouteTable {
     table
+        .operation(requires_action_local(&cluster::READ), status::status)
         .operation(requires_action(&cluster::MEMBERS), join_token::token)
         .operation(requires_action(&cluster::MEMBERS), remove::remove)
         .operation(requires_action(&cluster::MEMBERS), remove::leave)
@@ -158,7 +159,6 @@ fn irregular(table: RouteTable) -> RouteTable {
         Post "/admins/setup-token", WRITE => setup::{token, TOKEN};
         Get "/cluster/setup", Open => setup::{info, INFO};
         Post "/cluster/setup/redeem", Open => setup::{redeem, REDEEM};
-        Get "/cluster/status", requires_action_local(&cluster::READ) => status::{status, STATUS};
         Get "/cluster/states", requires_action_local(&cluster::READ) => consistency::{get_state_digests, STATES};
         Get "/cluster/history", requires_action_local(&cluster::READ) => consistency::{check_audit_log, CHECK_AUDIT_LOG};
         Post "/cluster/history/sign", requires_action(&cluster::READ) => consistency::{sign_audit_log, SIGN};

@@ -135,12 +135,7 @@ mod tests {
 
     #[test]
     fn a_divergence_alarm_lists_the_disagreeing_nodes() {
-        let node = NodeStatus {
-            id: "3".to_owned(),
-            diverged: true,
-            diverged_from: vec![1, 2],
-            ..NodeStatus::default()
-        };
+        let node = NodeStatus { id: 3, diverged: true, diverged_from: vec![1, 2], ..NodeStatus::default() };
         assert_eq!(
             alarms(&[node, NodeStatus::default()]),
             ["ALARM: the state of node 3 differs from that of node 1, node 2"]

@@ -84,18 +84,14 @@ async fn wait_for_replacement(
     new: u64,
     limit: Duration,
 ) -> anyhow::Result<String> {
-    let (old_id, new_id) = (old.to_string(), new.to_string());
     progress::wait_for_status(client, &format!("the replacement of node {old}"), limit, |status| {
-        let old_is_member = status.nodes.iter().any(|node| node.id == old_id);
-        match status.nodes.iter().find(|node| node.id == new_id) {
+        let old_is_member = status.nodes.iter().any(|node| node.id == old);
+        match status.nodes.iter().find(|node| node.id == new) {
             Some(node) if node.voter && !old_is_member => {
                 Poll::Done(format!("node {new} replaced node {old}; {}", quorum_summary(&status)))
             }
             Some(node) if node.voter => Poll::Pending(format!("node {new} is a voter, removing node {old}")),
-            Some(node) => Poll::Pending(format!(
-                "node {new} is catching up, {} entries behind",
-                node.lag.unwrap_or_default()
-            )),
+            Some(node) => Poll::Pending(format!("node {new} is catching up, {} entries behind", node.lag)),
             None if !old_is_member => Poll::Pending(format!("node {old} removed, adding node {new}")),
             None => Poll::Pending(format!("waiting for node {new} to join")),
         }

@@ -349,8 +349,7 @@ async fn request_invitation(connection: &Connection, config: &NodeConfig) -> any
         (result, _) => result?,
     };
     let advertise = config.cluster.advertised_address.as_str();
-    let previous = status.nodes.iter().find(|node| node.raft_addr == advertise);
-    let previous = previous.and_then(|node| node.id.parse().ok());
+    let previous = status.nodes.iter().find(|node| node.raft_addr == advertise).map(|node| node.id);
     let token =
         admin.client.run(&IssueJoinToken { replaces: previous, lifetime: Some(TOKEN_TTL_SECONDS) }).await?;
     let peers = status.nodes.iter().filter(|node| node.reachable && node.raft_addr != advertise);
@@ -362,7 +361,6 @@ async fn request_invitation(connection: &Connection, config: &NodeConfig) -> any
 async fn is_removed(connection: &Connection, id: u64) -> bool {
     match fetch_status(connection).await {
         Ok((_, status)) => {
-            let id = id.to_string();
             status.leader.is_some()
                 && !status.nodes.is_empty()
                 && status.nodes.iter().all(|node| node.id != id)

@@ -40,7 +40,7 @@ pub(crate) struct Remove {
 pub(crate) struct Leave {
     /// ID of the node [default: the node at --url]
     #[arg(value_name = "ID")]
-    node: Option<i64>,
+    node: Option<u64>,
     /// Seconds to wait for the removal
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
     wait: u64,
@@ -87,8 +87,8 @@ impl Leave {
         }
         let admin = connection.connect().await?;
         let before = admin.client.cluster_status().await?;
-        let own_id = self.node.or(before.node).context("the server did not report its node ID")?;
-        let own = before.nodes.iter().find(|node| node.id == own_id.to_string());
+        let own_id = self.node.unwrap_or(before.node);
+        let own = before.nodes.iter().find(|node| node.id == own_id);
         let own_url = [own.with_context(|| format!("node {own_id} is not a member"))?.api_url.clone()];
         let client = match self.node {
             Some(_) => &connection.with_session(&own_url, admin.client.session())?,
@@ -99,11 +99,10 @@ impl Leave {
             format!("failed to reach node {own_id}; if it is gone, run `tessera cluster remove {own_id}`")
         })?;
         anyhow::ensure!(
-            answering.node == Some(own_id),
+            answering.node == own_id,
             "another node answers for node {own_id}; pass its own URL as --url"
         );
         self.confirmation.confirm(&removal_prompt(own_id))?;
-        let own_id = own_id.to_string();
         let others = before.nodes.iter().filter(|node| node.id != own_id && node.reachable);
         let others: Vec<String> =
             others.map(|node| node.api_url.clone()).filter(|url| !url.is_empty()).collect();
@@ -134,14 +133,13 @@ pub(super) async fn wait_for_removal(
     node: u64,
     limit: Duration,
 ) -> anyhow::Result<ClusterStatus> {
-    let id = node.to_string();
     progress::wait_for_status(client, &format!("the removal of node {node}"), limit, |status| {
-        let Some(member) = status.nodes.iter().find(|other| other.id == id) else {
+        let Some(member) = status.nodes.iter().find(|other| other.id == node) else {
             return Poll::Done(status);
         };
-        Poll::Pending(if !member.hindrance.is_empty() {
-            format!("node {node} cannot be removed yet: {}", member.hindrance)
-        } else if member.role == "leader" {
+        Poll::Pending(if let Some(hindrance) = &member.hindrance {
+            format!("node {node} cannot be removed yet: {hindrance}")
+        } else if member.is_leader() {
             format!("node {node} is transferring leadership")
         } else {
             format!("removing node {node}")
@@ -170,10 +168,9 @@ impl TransferLeadership {
 
 /// Picks the reachable follower with the most complete log.
 fn best_successor(status: &ClusterStatus) -> anyhow::Result<u64> {
-    let candidates = status.nodes.iter().filter(|node| node.voter && node.reachable && node.role != "leader");
-    let best = candidates.min_by_key(|node| node.lag.unwrap_or(i64::MAX));
-    let best = best.context("cannot transfer leadership: no other voter is reachable")?;
-    best.id.parse().context("the server reported a non-numeric node ID")
+    let candidates = status.nodes.iter().filter(|node| node.voter && node.reachable && !node.is_leader());
+    let best = candidates.min_by_key(|node| node.lag);
+    Ok(best.context("cannot transfer leadership: no other voter is reachable")?.id)
 }
 
 #[cfg(test)]
@@ -184,20 +181,16 @@ mod tests {
 
     #[test]
     fn the_follower_with_the_most_complete_log_is_chosen() {
-        let node = |id: &str, role: &str, lag| NodeStatus {
-            id: id.to_owned(),
-            role: role.to_owned(),
+        let node = |id, role: &str, lag| NodeStatus {
+            id,
+            role: Some(role.to_owned()),
             voter: role != "learner",
             reachable: true,
-            lag: Some(lag),
+            lag,
             ..NodeStatus::default()
         };
-        let nodes = vec![
-            node("1", "leader", 0),
-            node("2", "follower", 7),
-            node("3", "follower", 2),
-            node("4", "learner", 0),
-        ];
+        let nodes =
+            vec![node(1, "leader", 0), node(2, "follower", 7), node(3, "follower", 2), node(4, "learner", 0)];
         let mut status = ClusterStatus { nodes, ..ClusterStatus::default() };
         assert_eq!(best_successor(&status).unwrap(), 3);
         status.nodes[2].reachable = false;

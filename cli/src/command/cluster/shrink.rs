@@ -66,12 +66,11 @@ impl Shrink {
         let (mut removed, mut deferred) = (Vec::new(), Vec::new());
         let to_remove = members_to_remove(&status, &self.keep)?;
         if !to_remove.is_empty() {
-            let ids: Vec<&str> = to_remove.iter().map(|node| node.id.as_str()).collect();
+            let ids: Vec<String> = to_remove.iter().map(|node| node.id.to_string()).collect();
             self.confirmation.confirm(&format!("Permanently remove these nodes: {}?", ids.join(", ")))?;
         }
         for node in to_remove {
-            let id: u64 = node.id.parse()?;
-            let session = admin.client.session();
+            let (id, session) = (node.id, admin.client.session());
             if !node.api_url.is_empty()
                 && (node.reachable || self.responds_directly(connection, &node).await?)
             {
@@ -199,8 +198,7 @@ fn members_to_remove(status: &ClusterStatus, keep: &[String]) -> anyhow::Result<
          a quorum",
         kept.len()
     );
-    others
-        .sort_by_key(|node| (node.reachable, std::cmp::Reverse(node.id.parse::<u64>().unwrap_or_default())));
+    others.sort_by_key(|node| (node.reachable, std::cmp::Reverse(node.id)));
     Ok(others)
 }
 
@@ -208,9 +206,9 @@ fn members_to_remove(status: &ClusterStatus, keep: &[String]) -> anyhow::Result<
 mod tests {
     use super::*;
 
-    fn cluster(nodes: &[(&str, bool)]) -> ClusterStatus {
+    fn cluster(nodes: &[(u64, bool)]) -> ClusterStatus {
         let nodes = nodes.iter().map(|(id, reachable)| NodeStatus {
-            id: (*id).to_owned(),
+            id: *id,
             raft_addr: format!("otp{id}:7580"),
             voter: true,
             reachable: *reachable,
@@ -225,9 +223,9 @@ mod tests {
 
     #[test]
     fn unreachable_nodes_are_removed_first_then_the_newest() {
-        let status = cluster(&[("1", true), ("2", true), ("3", false), ("10", true), ("9", true)]);
+        let status = cluster(&[(1, true), (2, true), (3, false), (10, true), (9, true)]);
         let to_remove = members_to_remove(&status, &keep_arguments(&["1", "2"])).unwrap();
-        assert_eq!(to_remove.iter().map(|node| node.id.as_str()).collect::<Vec<_>>(), ["3", "10", "9"]);
+        assert_eq!(to_remove.iter().map(|node| node.id).collect::<Vec<_>>(), [3, 10, 9]);
         assert!(
             members_to_remove(&status, &keep_arguments(&["1", "2", "3", "9", "10", "11"]))
                 .unwrap()
@@ -237,7 +235,7 @@ mod tests {
 
     #[test]
     fn shrinking_below_quorum_is_rejected() {
-        let status = cluster(&[("1", true), ("2", false), ("3", true)]);
+        let status = cluster(&[(1, true), (2, false), (3, true)]);
         assert!(members_to_remove(&status, &keep_arguments(&["1", "2"])).is_err());
         assert!(
             members_to_remove(&status, &keep_arguments(&["7"])).is_err(),

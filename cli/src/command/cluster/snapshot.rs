@@ -30,17 +30,18 @@ impl Snapshot {
         let client = &admin.client;
         let before = client.cluster_status().await?;
         let requests = client.run(&self.request).await?;
-        let targets: BTreeMap<String, i64> = requests
+        let targets: BTreeMap<u64, u64> = requests
             .iter()
             .filter(|requests| requests.problem.is_none())
-            .map(|requests| (requests.node.to_string(), applied_index(&before, requests.node)))
+            .map(|requests| (requests.node, applied_index(&before, requests.node)))
             .collect();
         let limit = Duration::from_secs(self.wait);
         let finished = progress::wait_for_status(client, "the snapshot", limit, |now| {
-            let waiting = now.nodes.iter().filter(|node| {
-                targets.get(&node.id).is_some_and(|index| node.snapshot.unwrap_or_default() < *index)
-            });
-            let waiting: Vec<&str> = waiting.map(|node| node.id.as_str()).collect();
+            let waiting = now
+                .nodes
+                .iter()
+                .filter(|node| targets.get(&node.id).is_some_and(|index| node.snapshot < *index));
+            let waiting: Vec<String> = waiting.map(|node| node.id.to_string()).collect();
             if waiting.is_empty() {
                 return Poll::Done(now);
             }
@@ -48,8 +49,8 @@ impl Snapshot {
         })
         .await?;
         let nodes = finished.nodes.iter().filter(|node| targets.contains_key(&node.id));
-        let positions: BTreeMap<&str, i64> =
-            nodes.map(|node| (node.id.as_str(), node.snapshot.unwrap_or_default())).collect();
+        let positions: BTreeMap<String, u64> =
+            nodes.map(|node| (node.id.to_string(), node.snapshot)).collect();
         let lines: Vec<String> =
             positions.iter().map(|(id, index)| format!("node {id}: snapshot up to entry {index}")).collect();
         output::print_results(connection.format(), lines, &json!({ "snapshots": positions }))?;
@@ -63,7 +64,6 @@ impl Snapshot {
     }
 }
 
-fn applied_index(status: &ClusterStatus, node: u64) -> i64 {
-    let id = node.to_string();
-    status.nodes.iter().find(|member| member.id == id).and_then(|member| member.applied).unwrap_or_default()
+fn applied_index(status: &ClusterStatus, node: u64) -> u64 {
+    status.nodes.iter().find(|member| member.id == node).map_or(0, |member| member.applied)
 }

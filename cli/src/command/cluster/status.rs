@@ -1,7 +1,7 @@
 //! `tessera cluster status`.
 
 use clap::Args;
-use serde_json::json;
+use serde_json::{Value, json};
 use tessera_client::{Client, ClusterStatus, NodeStatus};
 
 use super::compare;
@@ -48,7 +48,7 @@ impl Status {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let status = client.cluster_status().await?;
         if format == Format::Json {
-            return output::json(&json!(status));
+            return output::json(&to_json(&status));
         }
         let is_wide = self.wide || output::is_wide();
         let head = COLUMNS.map(|(name, _)| name);
@@ -70,20 +70,30 @@ impl Status {
     }
 }
 
+/// Scripts know `supported_level` as `level`, and expect a string in `role` and `hindrance`.
+fn to_json(status: &ClusterStatus) -> Value {
+    let node = |node: &NodeStatus| {
+        let mut fields = json!(node);
+        output::add_field(&mut fields, "level", node.supported_level);
+        output::add_field(&mut fields, "role", node.role.as_deref().unwrap_or_default());
+        output::add_field(&mut fields, "hindrance", node.hindrance.as_deref().unwrap_or_default());
+        fields
+    };
+    let mut fields = json!(status);
+    output::add_field(&mut fields, "nodes", status.nodes.iter().map(node).collect::<Value>());
+    fields
+}
+
 /// Describes the membership changes in progress.
 fn pending_changes(status: &ClusterStatus) -> Vec<String> {
     let mut lines = Vec::new();
-    for node in &status.nodes {
-        match node.condition.as_str() {
-            "joining" => {
-                lines.push(format!("node {} is joining and will become a voter once caught up", node.id));
-            }
-            "leaving" if node.hindrance.is_empty() => {
-                lines.push(format!("node {} is being removed", node.id));
-            }
-            "leaving" => lines.push(format!("node {} cannot be removed yet: {}", node.id, node.hindrance)),
-            _ => {}
-        }
+    for NodeStatus { id, condition, hindrance, .. } in &status.nodes {
+        lines.push(match (condition.as_str(), hindrance) {
+            ("joining", _) => format!("node {id} is joining and will become a voter once caught up"),
+            ("leaving", None) => format!("node {id} is being removed"),
+            ("leaving", Some(hindrance)) => format!("node {id} cannot be removed yet: {hindrance}"),
+            _ => continue,
+        });
     }
     lines.extend(status.expected.iter().map(|id| format!("node {id} is expected but has not joined yet")));
     lines
@@ -92,15 +102,12 @@ fn pending_changes(status: &ClusterStatus) -> Vec<String> {
 }
 
 fn row(node: &NodeStatus) -> Vec<String> {
-    let number = |number: Option<i64>| match number {
-        Some(number) if node.reachable => number.to_string(),
-        _ => "-".to_owned(),
-    };
+    let number = |number: u64| if node.reachable { number.to_string() } else { "-".to_owned() };
     let text = |text: &str| if text.is_empty() { "-".to_owned() } else { text.to_owned() };
     vec![
-        node.id.clone(),
+        node.id.to_string(),
         text(&node.name),
-        text(&node.role),
+        text(node.role.as_deref().unwrap_or_default()),
         if node.voter { "yes" } else { "no" }.to_owned(),
         number(node.term),
         number(node.last),
@@ -108,7 +115,7 @@ fn row(node: &NodeStatus) -> Vec<String> {
         number(node.snapshot),
         number(node.lag),
         text(&node.version),
-        number(node.supported_level),
+        number(node.supported_level.into()),
         compare::state(node).to_owned(),
         if node.reachable { "yes" } else { "no" }.to_owned(),
     ]
@@ -121,18 +128,20 @@ mod tests {
     #[test]
     fn status_has_the_documented_fields_and_a_numeric_id() {
         let node = NodeStatus {
-            id: "2".to_owned(),
-            role: "leader".to_owned(),
+            id: 2,
+            role: Some("leader".to_owned()),
             voter: true,
             condition: "settled".to_owned(),
-            term: Some(3),
-            last: Some(40),
+            term: 3,
+            last: 40,
+            supported_level: 7,
             reachable: true,
             version: "1.2.3".to_owned(),
             name: "otp-1".to_owned(),
             ..NodeStatus::default()
         };
-        let json = json!(node);
+        let json =
+            &to_json(&ClusterStatus { nodes: vec![node.clone()], ..ClusterStatus::default() })["nodes"][0];
         let keys: Vec<&str> = json.as_object().unwrap().keys().map(String::as_str).collect();
         let mut expected = [
             "id",
@@ -145,6 +154,8 @@ mod tests {
             "lag",
             "version",
             "level",
+            "supported_level",
+            "digest",
             "checkpoint",
             "diverged_from",
             "diverged",
@@ -162,11 +173,12 @@ mod tests {
         keys.sort_unstable();
         assert_eq!(keys, expected);
         assert_eq!((json["id"].as_u64(), json["term"].as_i64()), (Some(2), Some(3)));
+        assert_eq!((json["level"].as_u64(), json["hindrance"].as_str()), (Some(7), Some("")));
         assert_eq!(
             row(&node),
-            ["2", "otp-1", "leader", "yes", "3", "40", "-", "-", "-", "1.2.3", "-", "-", "yes"]
+            ["2", "otp-1", "leader", "yes", "3", "40", "0", "0", "0", "1.2.3", "7", "-", "yes"]
         );
-        assert_eq!(compact_row(row(&node)), ["2", "otp-1", "leader", "yes", "-", "1.2.3", "-", "yes"]);
+        assert_eq!(compact_row(row(&node)), ["2", "otp-1", "leader", "yes", "0", "1.2.3", "-", "yes"]);
         let offline_node = NodeStatus { reachable: false, ..node };
         assert_eq!(row(&offline_node)[4..6], ["-", "-"]);
     }
@@ -179,17 +191,17 @@ mod tests {
 
     #[test]
     fn pending_membership_changes_are_listed() {
-        let node = |id: &str, condition: &str, blocker: &str| NodeStatus {
-            id: id.to_owned(),
+        let node = |id, condition: &str, blocker: &str| NodeStatus {
+            id,
             condition: condition.to_owned(),
-            hindrance: blocker.to_owned(),
+            hindrance: (!blocker.is_empty()).then(|| blocker.to_owned()),
             ..NodeStatus::default()
         };
         let nodes = vec![
-            node("1", "settled", ""),
-            node("2", "joining", ""),
-            node("3", "leaving", ""),
-            node("4", "leaving", "no majority"),
+            node(1, "settled", ""),
+            node(2, "joining", ""),
+            node(3, "leaving", ""),
+            node(4, "leaving", "no majority"),
         ];
         let status = ClusterStatus { nodes, expected: vec![5], invited: vec![6], ..ClusterStatus::default() };
         let lines = pending_changes(&status);
