@@ -91,7 +91,7 @@ impl RouteTable {
         F: Future<Output = Result<O::Reply, Failure>> + Send + 'static,
     {
         let handler = move |call, operation| handler(call, operation).map(|result| result.map(reply::value));
-        self.operation_at(O::ROUTE, access, const { &[value::<O::Reply>()] }, handler)
+        self.operation_at(O::ROUTE, access, const { &[value::<O::Reply>(), Content::Failure] }, handler)
     }
 
     /// Adds an operation whose handler builds the reply, because that has more than a value.

@@ -137,6 +137,9 @@ fn migration(table: RouteTable) -> RouteTable {
 fn cluster(table: RouteTable) -> RouteTable {
     table
         .operation(requires_action_local(&cluster::READ), status::status)
+        .operation(WRITE, setup::token)
+        .operation(Open, setup::info)
+        .operation(Open, setup::redeem)
         .operation(requires_action(&cluster::MEMBERS), join_token::token)
         .operation(requires_action(&cluster::MEMBERS), remove::remove)
         .operation(requires_action(&cluster::MEMBERS), remove::leave)
@@ -155,10 +158,6 @@ fn irregular(table: RouteTable) -> RouteTable {
         Post "/system/previewImpact", WRITE => impact::{preview, PREVIEW};
         Post "/system/previewLostRights", WRITE => lost_rights::{preview, PREVIEW};
         Post "/migration/users", WRITE => migrated_users::{users, USERS};
-        // This route is deliberately outside `/cluster`, so that no API key scope grants access to it.
-        Post "/admins/setup-token", WRITE => setup::{token, TOKEN};
-        Get "/cluster/setup", Open => setup::{info, INFO};
-        Post "/cluster/setup/redeem", Open => setup::{redeem, REDEEM};
         Get "/cluster/states", requires_action_local(&cluster::READ) => consistency::{get_state_digests, STATES};
         Get "/cluster/history", requires_action_local(&cluster::READ) => consistency::{check_audit_log, CHECK_AUDIT_LOG};
         Post "/cluster/history/sign", requires_action(&cluster::READ) => consistency::{sign_audit_log, SIGN};

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
+use tessera_client::{IssuedSetupToken, Secret};
 use tessera_core::decide::cluster::node_registry::NodeInvitation;
 use tessera_core::decide::cluster::recover::InvitationKind;
 use tessera_node::NodeConfig;
@@ -16,7 +17,7 @@ use crate::command::backup::{LATER_SEEDS_WARNING, SkipOptions, display_time, for
 use crate::command::prompt;
 use crate::command::server::restrict_umask;
 use crate::command::setup::service;
-use crate::command::setup::token::{Invitation, WARNING};
+use crate::command::setup::token::WARNING;
 use crate::command::timestamp::now;
 use crate::exit::UsageError;
 use crate::output::{self, Format};
@@ -155,7 +156,7 @@ pub(super) fn describe(config: &NodeConfig, recovery: &Recovery, otps_skipped: u
     lines
 }
 
-fn invitation(config: &NodeConfig, ca_pem: &str, issued: &NodeInvitation) -> Invitation {
+fn invitation(config: &NodeConfig, ca_pem: &str, issued: &NodeInvitation) -> IssuedSetupToken {
     let (token, address) = match invitation_kind(config) {
         InvitationKind::SetupToken => {
             (SetupToken::new(issued.token.clone(), ca_pem).expose(), config.direct_http_address())
@@ -164,10 +165,15 @@ fn invitation(config: &NodeConfig, ca_pem: &str, issued: &NodeInvitation) -> Inv
             (issued.token.expose().to_owned(), config.cluster.advertised_address.clone())
         }
     };
-    Invitation { node: issued.node, token, expires: issued.expires_at.seconds(), address }
+    IssuedSetupToken {
+        node: issued.node,
+        token: Secret::new(token),
+        expires: issued.expires_at.seconds(),
+        address,
+    }
 }
 
-fn join_steps(config: &NodeConfig, invitations: &[Invitation]) -> Vec<String> {
+fn join_steps(config: &NodeConfig, invitations: &[IssuedSetupToken]) -> Vec<String> {
     let is_setup = invitation_kind(config) == InvitationKind::SetupToken;
     let mut lines = vec![String::new()];
     if invitations.is_empty() {
@@ -182,7 +188,8 @@ fn join_steps(config: &NodeConfig, invitations: &[Invitation]) -> Vec<String> {
         lines.push(WARNING.to_owned());
     } else {
         lines.push("Within an hour of the recovery, add new nodes with empty data directories.".to_owned());
-        for Invitation { node, token, address, .. } in invitations {
+        for IssuedSetupToken { node, token, address, .. } in invitations {
+            let token = token.expose();
             lines.push(format!("With `id = {node}` and no `members` in its configuration:"));
             lines.push(format!(
                 "  tessera cert node --cluster-id {} --node-id {node} --host HOST --ca cluster-ca.pem \

@@ -2,6 +2,7 @@
 
 use anyhow::Context as _;
 use clap::Args;
+use tessera_client::IssuedSetupToken;
 use tessera_node::NodeConfig;
 use tessera_node::certificates::{self, IssuedCertificate};
 use tessera_node::keys::{ClusterKeys, StoredKeys};
@@ -12,7 +13,6 @@ use super::first_node::{self, ClusterOptions, INVITE_ACTION};
 use super::installation::Installation;
 use super::interruption::InterruptSignals;
 use super::machine::MachineOptions;
-use super::token::Invitation;
 use crate::command::connection::{self, Connection};
 
 #[derive(Args, Debug)]
@@ -61,7 +61,7 @@ impl Create {
         admin: &FirstAdmin,
         ca: &IssuedCertificate,
         signals: &mut InterruptSignals,
-    ) -> anyhow::Result<Vec<Invitation>> {
+    ) -> anyhow::Result<Vec<IssuedSetupToken>> {
         config.cluster.bootstrap = true;
         config.admin.first = Some((admin.login.clone(), admin.password.clone()));
         first_node::with_node(config, signals, async |node| {

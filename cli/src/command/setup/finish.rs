@@ -4,13 +4,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde_json::json;
+use tessera_client::IssuedSetupToken;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::secret::SecretText;
 use tessera_node::NodeConfig;
 
 use super::machine::MachineOptions;
 use super::service;
-use super::token::{Invitation, WARNING};
+use super::token::WARNING;
 use crate::command::backup::{BACKUP_KEY_FILE, Enable};
 use crate::command::connection::Connection;
 use crate::command::session_file::{self, SavedSession};
@@ -24,7 +25,7 @@ pub(super) const ADMIN: &str = "admin";
 pub(super) struct NewNode {
     pub(super) config_file: PathBuf,
     pub(super) config: NodeConfig,
-    pub(super) invitations: Vec<Invitation>,
+    pub(super) invitations: Vec<IssuedSetupToken>,
     /// Whether the cluster has neither backups nor a token for its administrator yet.
     pub(super) is_new_cluster: bool,
     /// The name and password of an administrator to log in, if known.

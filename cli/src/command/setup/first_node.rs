@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use clap::{Args, value_parser};
+use tessera_client::{IssuedSetupToken, Secret};
 use tessera_core::decide::cluster::node_registry::nodes;
 use tessera_core::decide::cluster::setup_token::IssueSetupTokenAsOperator;
 use tessera_core::decision::facts::Caller;
@@ -16,7 +17,6 @@ use tessera_node::{Node, NodeConfig};
 use super::installation::ClusterSettings;
 use super::interruption::InterruptSignals;
 use super::machine::{HOST_PROMPT, Machine, MachineOptions, RADIUS_PORT, parse_host};
-use super::token::Invitation;
 use crate::command::prompt;
 
 pub(super) const INVITE_ACTION: &str = "admins/setup-token";
@@ -63,13 +63,13 @@ impl ClusterOptions {
         node: &Node,
         caller: Caller,
         ca: &IssuedCertificate,
-    ) -> anyhow::Result<Vec<Invitation>> {
+    ) -> anyhow::Result<Vec<IssuedSetupToken>> {
         let mut invitations = Vec::new();
         for _ in 1..self.nodes {
             let issued = node.run(IssueSetupTokenAsOperator, caller.clone()).await??;
-            invitations.push(Invitation {
+            invitations.push(IssuedSetupToken {
                 node: issued.node,
-                token: SetupToken::new(issued.token, &ca.certificate_pem).expose(),
+                token: Secret::new(SetupToken::new(issued.token, &ca.certificate_pem).expose()),
                 expires: issued.expires_at.seconds(),
                 address: node.config().direct_http_address(),
             });

@@ -5,14 +5,12 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
-use serde::Deserialize;
-use tessera_client::Secret;
+use tessera_client::{ClusterNames, RedeemSetupToken, Secret};
 use tessera_node::certificates::IssuedCertificate;
 use tessera_node::keys::key_wrap::KeyWrap;
 use tessera_node::keys::{ClusterKeys, StoredKeys};
 use tessera_node::membership::setup_token::SetupToken;
 use tessera_node::membership::start_request::StartRequest;
-use zeroize::Zeroizing;
 
 use super::finish::{ADMIN, NewNode};
 use super::installation::{ClusterSettings, Installation};
@@ -20,7 +18,7 @@ use super::interruption::InterruptSignals;
 use super::machine::{
     HOST_PROMPT, HTTP_PORT, Machine, MachineOptions, host_and_port, key_wrap_missing, parse_host,
 };
-use super::own_name::{ClusterNames, LocalNames};
+use super::own_name::LocalNames;
 use super::pinned_client::PinnedClient;
 use crate::command::connection::Connection;
 use crate::command::prompt;
@@ -42,20 +40,6 @@ pub(super) struct Join {
     token_file: Option<String>,
     #[command(flatten)]
     machine: MachineOptions,
-}
-
-#[derive(Deserialize)]
-struct Keys {
-    node: u64,
-    cluster_key: String,
-    ca_key: String,
-    peers: Vec<String>,
-    certificate_aliases: Vec<String>,
-    certificate_lifetime_seconds: u64,
-    #[serde(default)]
-    shared_http: String,
-    #[serde(flatten)]
-    names: ClusterNames,
 }
 
 /// Tries the HSM with a throwaway key, so that a mistake does not use up the setup token.
@@ -115,25 +99,29 @@ impl Join {
         let login = connection.password()?.map(|password| (user.to_owned(), password.expose().into()));
         let mut signals = InterruptSignals::install()?;
         installation.prepare(&machine)?;
-        let mut form =
-            vec![("secret", token.secret.expose()), ("address", machine.advertise_address.as_str())];
-        form.extend(names.name.as_deref().map(|name| ("name", name)));
-        let keys: Keys =
-            signals.run(client.post("/cluster/setup/redeem", &form)).await.context("failed to join")?;
-        let key = accept_key_file(&Zeroizing::new(keys.cluster_key), machine.key_wrap.as_ref())
+        let request = RedeemSetupToken {
+            secret: token.secret,
+            address: machine.advertise_address.clone(),
+            name: names.name.clone(),
+        };
+        let keys = signals.run(client.post(&request)).await.context("failed to join")?;
+        let key = accept_key_file(keys.cluster_key.expose(), machine.key_wrap.as_ref())
             .context("failed to join; the next attempt needs a new setup token")?;
         apply_names(&mut machine, &names, &keys.names);
         let cluster = ClusterSettings {
             id: &info.cluster,
             node: keys.node,
             key: &key,
-            ca: &IssuedCertificate { certificate_pem: info.ca, private_key_pem: keys.ca_key.into() },
+            ca: &IssuedCertificate {
+                certificate_pem: info.ca,
+                private_key_pem: keys.ca_key.expose().to_owned().into(),
+            },
             aliases: &keys.certificate_aliases,
             certificate_lifetime: keys.certificate_lifetime_seconds,
             shared_http: &keys.shared_http,
         };
         let config = installation.configure(&machine, &cluster)?;
-        StartRequest::Join { peers: keys.peers, token: token.secret }.write(&config.node.data_dir)?;
+        StartRequest::Join { peers: keys.peers, token: request.secret }.write(&config.node.data_dir)?;
         let node = NewNode {
             is_new_cluster: false,
             config_file: installation.commit()?,

@@ -1,10 +1,10 @@
 //! Chooses the host that a joining node advertises, and the other names for its certificate.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::process::Command;
 
-use serde::Deserialize;
+use tessera_client::ClusterNames;
 use tessera_node::membership::host_names::resolve;
 
 use super::machine::parse_host;
@@ -19,13 +19,6 @@ pub(super) struct LocalNames {
     pub(super) name: Option<String>,
     /// Whether `name` resolves to `address` here. Debian maps a machine's own name to a loopback address instead.
     resolves_here: bool,
-}
-
-/// What the cluster knows about this machine.
-#[derive(Deserialize)]
-pub(super) struct ClusterNames {
-    pub(super) replaced_name: Option<String>,
-    resolved: BTreeMap<String, Vec<IpAddr>>,
 }
 
 fn qualified_names(program: &str, arguments: &[&str]) -> Vec<String> {

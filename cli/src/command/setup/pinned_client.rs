@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use reqwest::{ClientBuilder, RequestBuilder};
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tessera_client::{ClientError, tls_config};
+use tessera_client::{ClientError, GetSetupInfo, Operation, SetupInfo, tls_config};
 use tessera_node::certificates;
 use tessera_node::membership::setup_token::SetupToken;
 use zeroize::Zeroizing;
@@ -20,16 +19,7 @@ use zeroize::Zeroizing;
 /// its single-use setup token has been consumed.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(70);
 const REPLY_BYTES_MAX: usize = 1024 * 1024;
-const INFO_PATH: &str = "/cluster/setup";
-
-#[derive(Deserialize)]
-pub(super) struct ClusterInfo {
-    pub(super) cluster: String,
-    pub(super) ca: String,
-    pub(super) radius_port: Option<u16>,
-    #[serde(default)]
-    pub(super) key_wrapped: bool,
-}
+const INFO_PATH: &str = GetSetupInfo::ROUTE.path;
 
 pub(super) struct PinnedClient {
     http: reqwest::Client,
@@ -60,9 +50,9 @@ impl PinnedClient {
     pub(super) async fn discover(
         server: SocketAddr,
         token: &SetupToken,
-    ) -> anyhow::Result<(Self, ClusterInfo)> {
+    ) -> anyhow::Result<(Self, SetupInfo)> {
         let unverified = builder().tls_backend_preconfigured(tls_config(None, true)?).build()?;
-        let claimed: ClusterInfo =
+        let claimed: SetupInfo =
             send(unverified.get(format!("https://{server}{INFO_PATH}"))).await.with_context(|| {
                 format!("failed to get the cluster's CA from {server} (identity not yet verified)")
             })?;
@@ -77,12 +67,8 @@ impl PinnedClient {
         Ok((client, info))
     }
 
-    pub(super) async fn post<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        form: &[(&str, &str)],
-    ) -> anyhow::Result<T> {
-        send(self.http.post(format!("{}{path}", self.url)).form(form)).await
+    pub(super) async fn post<O: Operation>(&self, operation: &O) -> anyhow::Result<O::Reply> {
+        send(self.http.post(format!("{}{}", self.url, O::ROUTE.path)).form(operation)).await
     }
 
     /// Checks that the node is ready. If it is not, fails with the reason that the node reports.
@@ -109,7 +95,7 @@ async fn send<T: DeserializeOwned>(request: RequestBuilder) -> anyhow::Result<T>
 
 /// Extracts the value or the error from a reply. The details of a parse error are discarded, because they could contain
 /// a secret key.
-pub(super) fn value<T: DeserializeOwned>(mut reply: Value) -> anyhow::Result<T> {
+fn value<T: DeserializeOwned>(mut reply: Value) -> anyhow::Result<T> {
     if let Some(message) = reply.pointer("/result/error/message").and_then(Value::as_str) {
         anyhow::bail!("{message}");
     }
