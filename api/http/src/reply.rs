@@ -34,13 +34,13 @@ use tessera_core::decision::ErrorKind;
 
 pub use self::api_error::{ApiError, GENERIC_ERROR_CODE};
 pub use self::batches::{BatchSender, batches};
-pub use self::chunked::{ChunkSender, ChunkedBody};
+pub use self::chunked::ChunkSender;
 pub use self::csv::{escape_token_cell, quoted_cell, spreadsheet, token_table};
 pub(crate) use self::html::{allow_return_to_client, error_page, not_found};
 pub use self::html::{escape, plain_page, see_other, web_page};
 pub use self::json::to_single_line_json;
 pub use self::lazy_list::LazyList;
-pub use self::ndjson::Lines;
+pub use self::ndjson::LineSender;
 pub use self::paged_list::{Page, list_with_detail};
 pub use self::problem::Problem;
 pub(crate) use self::problem::accepts_problem;
@@ -60,7 +60,6 @@ pub const QR_WIDTH: u32 = 250;
 
 pub const API_VERSION: &str = "2.0802";
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
-const JSON_LINES: HeaderValue = HeaderValue::from_static("application/x-ndjson");
 const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
 
 type Header = (HeaderName, HeaderValue);
@@ -123,23 +122,11 @@ impl Reply {
     pub fn new(content_type: HeaderValue, body: impl Into<Bytes>) -> Self {
         let mut headers = HeaderMap::with_capacity(6);
         headers.insert(CONTENT_TYPE, content_type);
-        Self {
-            status: StatusCode::OK,
-            headers,
-            body: body.into(),
-            outcome: ReplyOutcome::Ok,
-            stream: None,
-            error: None,
-            unserved: None,
-        }
+        Self { headers, body: body.into(), ..Self::empty(StatusCode::OK, ReplyOutcome::Ok) }
     }
 
-    /// Creates a reply with a streamed body.
-    pub fn streamed<B>(content_type: HeaderValue, body: B) -> Self
-    where
-        B: hyper::body::Body<Data = Bytes, Error = io::Error> + Send + 'static,
-    {
-        Self { stream: Some(Body::new(body)), ..Self::new(content_type, Bytes::new()) }
+    fn streamed(content_type: HeaderValue, body: Body) -> Self {
+        Self { stream: Some(body), ..Self::new(content_type, Bytes::new()) }
     }
 
     /// Creates a reply from a writer function. A long body is streamed from a blocking thread.
@@ -150,7 +137,7 @@ impl Reply {
         if should_stream {
             // Boxed, so that the two tasks behind it are not compiled for every list.
             let write: BoxedWriter = Box::new(write);
-            return Self::streamed(content_type, ChunkedBody::from_writer(write));
+            return Self::streamed(content_type, chunked::body_from_writer(write));
         }
         let mut body = Vec::with_capacity(512);
         if write(&mut body).is_err() {
@@ -163,11 +150,6 @@ impl Reply {
     /// Creates an HTML reply with status 200.
     pub fn html(body: impl Into<Bytes>) -> Self {
         Self::new(HTML, body)
-    }
-
-    /// Streams newline-delimited JSON.
-    pub fn lines(lines: Lines) -> Self {
-        Self::streamed(JSON_LINES, lines)
     }
 
     /// Creates a single-line JSON reply without the envelope.

@@ -5,7 +5,7 @@ pub mod preview;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Lines, Reply, xml_failure, xml_success};
+use tessera_api_http::reply::{self, Reply, xml_failure, xml_success};
 use tessera_api_http::upload_budget::offload_if_large;
 use tessera_core::decide::tokens::import::{ImportOutcome, RowReport};
 use tessera_core::decision::facts::Caller;
@@ -101,7 +101,7 @@ pub fn stream_progress(
         .collect();
     let mut header = json!({ "total": job.rows.len(), "skipped": skipped_rows, "failed": failures(&failed) });
     add_notes(&mut header, &notes);
-    let (sender, lines) = Lines::channel();
+    let (sender, reply) = Reply::lines();
     // A preview waits for the first batch, which knows the counters.
     let mut waiting = dry_run.then(|| (header.clone(), preview::first_rows(&job.rows)));
     if !dry_run {
@@ -131,7 +131,7 @@ pub fn stream_progress(
             Err(stopped) => interruption_line(&stopped),
         });
     });
-    Reply::lines(lines)
+    reply
 }
 
 /// Builds the final progress line of an interrupted import. Includes a `stop_code` if the error is retryable.

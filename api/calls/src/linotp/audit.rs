@@ -7,10 +7,9 @@ pub(crate) mod auditlog;
 pub(crate) mod export;
 pub(crate) mod search;
 
-use bytes::Bytes;
 use http::HeaderValue;
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply};
+use tessera_api_http::reply::{ChunkSender, Reply};
 use tessera_api_ops::audit::search_failure;
 use tessera_core::audit::search::Column;
 use tessera_node::ListPermits;
@@ -84,13 +83,13 @@ impl RowFormat {
     ) -> Result<Reply, Failure> {
         let content_type = self.content_type.clone();
         if numbers.len() > CHUNK_ROWS {
-            let (sender, chunks) = ChunkedBody::channel();
+            let (sender, reply) = Reply::chunked(content_type);
             let send = async move {
                 let _permits = permits;
                 self.send(audit_log, numbers, sender).await;
             };
             tokio::spawn(send.instrument(request_span()));
-            return Ok(Reply::streamed(content_type, chunks));
+            return Ok(reply);
         }
         let rows = audit_log.rows(numbers).await.map_err(search_failure)?;
         let mut body = self.prefix.clone().into_bytes();
@@ -100,7 +99,7 @@ impl RowFormat {
     }
 
     async fn send(self, audit_log: AuditLogReader, numbers: Vec<u64>, sender: ChunkSender) {
-        if !sender.send(Bytes::from(self.prefix.clone())).await {
+        if !sender.send(self.prefix.clone()).await {
             return;
         }
         let mut first = true;
@@ -119,7 +118,7 @@ impl RowFormat {
                 }
             }
         }
-        if sender.send(Bytes::from(self.suffix)).await {
+        if sender.send(self.suffix).await {
             sender.finish();
         }
     }

@@ -1,20 +1,21 @@
 //! Chunked replies that are generated while they are sent.
 
 use std::io;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll};
 use std::time::Duration;
 
-use axum::body::HttpBody;
+use axum::body::Body;
 use bytes::Bytes;
-use hyper::body::Frame;
+use futures::stream::poll_fn;
+use http::HeaderValue;
 use tessera_node::telemetry::request_span;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 use tracing::Instrument as _;
+
+use super::Reply;
 
 const QUEUED_CHUNKS_MAX: usize = 2;
 /// The reply is aborted if the client reads nothing for this long.
@@ -23,58 +24,67 @@ const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 const REPLY_TIMEOUT: Duration = Duration::from_secs(3600);
 const CHUNK_BYTES: usize = 64 * 1024;
 
-/// A chunked body. Ends with an error unless the sender calls `finish`, so a truncated reply never looks complete.
-#[derive(Debug)]
-pub struct ChunkedBody {
-    chunks: Receiver<Bytes>,
-    is_complete: Arc<AtomicBool>,
-}
-
 #[derive(Debug)]
 pub struct ChunkSender {
     chunks: Sender<Bytes>,
     is_complete: Arc<AtomicBool>,
 }
 
-impl ChunkedBody {
-    pub fn channel() -> (ChunkSender, Self) {
-        let (sender, receiver) = channel(QUEUED_CHUNKS_MAX);
-        let is_complete = Arc::new(AtomicBool::new(false));
-        (
-            ChunkSender { chunks: sender, is_complete: Arc::clone(&is_complete) },
-            Self { chunks: receiver, is_complete },
-        )
+impl Reply {
+    /// Creates a reply whose body is sent in chunks.
+    pub fn chunked(content_type: HeaderValue) -> (ChunkSender, Self) {
+        let (sender, body) = body_channel();
+        (sender, Self::streamed(content_type, body))
     }
 
-    /// Runs `write` on a blocking thread, with backpressure. Writes fail once the client disconnects.
-    pub fn from_writer<W>(write: W) -> Self
-    where
-        W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
-    {
-        let (sender, body) = Self::channel();
-        // The writer thread blocks only on this channel, so it exits as soon as the receiving task ends.
-        let (chunk_sender, mut chunk_rx) = channel::<Bytes>(1);
-        let writer_task = spawn_blocking(move || {
-            let mut writer = ChunkWriter { chunks: chunk_sender, buffer: Vec::with_capacity(CHUNK_BYTES) };
-            write(&mut writer)?;
-            writer.send_chunk()
-        });
-        let forward = async move {
-            let deadline = Instant::now() + REPLY_TIMEOUT;
-            while let Some(chunk) = chunk_rx.recv().await {
-                if Instant::now() > deadline || !sender.send(chunk).await {
-                    return;
-                }
-            }
-            match writer_task.await {
-                Ok(Ok(())) => sender.finish(),
-                Ok(Err(error)) => tracing::warn!(%error, "failed to write a list; the reply is truncated"),
-                Err(error) => tracing::error!(%error, "list writer task failed; the reply is truncated"),
-            }
-        };
-        tokio::spawn(forward.instrument(request_span()));
-        body
+    /// Streams the chunks that arrive, until an error or until their sender is dropped.
+    pub fn from_receiver(content_type: HeaderValue, mut chunks: Receiver<io::Result<Vec<u8>>>) -> Self {
+        Self::streamed(content_type, Body::from_stream(poll_fn(move |cx| chunks.poll_recv(cx))))
     }
+}
+
+/// The body ends with an error unless the sender calls `finish`, so a truncated reply never looks complete.
+fn body_channel() -> (ChunkSender, Body) {
+    let (chunks, mut receiver) = channel(QUEUED_CHUNKS_MAX);
+    let is_complete = Arc::new(AtomicBool::new(false));
+    let sender = ChunkSender { chunks, is_complete: Arc::clone(&is_complete) };
+    let stream = poll_fn(move |cx| {
+        receiver.poll_recv(cx).map(|chunk| match chunk {
+            None if is_complete.load(Ordering::Acquire) => None,
+            chunk => Some(chunk.ok_or_else(|| io::Error::from(io::ErrorKind::Interrupted))),
+        })
+    });
+    (sender, Body::from_stream(stream))
+}
+
+/// Runs `write` on a blocking thread, with backpressure. Writes fail once the client disconnects.
+pub(super) fn body_from_writer<W>(write: W) -> Body
+where
+    W: FnOnce(&mut dyn io::Write) -> io::Result<()> + Send + 'static,
+{
+    let (sender, body) = body_channel();
+    // The writer thread blocks only on this channel, so it exits as soon as the receiving task ends.
+    let (chunk_sender, mut chunk_rx) = channel::<Bytes>(1);
+    let writer_task = spawn_blocking(move || {
+        let mut writer = ChunkWriter { chunks: chunk_sender, buffer: Vec::with_capacity(CHUNK_BYTES) };
+        write(&mut writer)?;
+        writer.send_chunk()
+    });
+    let forward = async move {
+        let deadline = Instant::now() + REPLY_TIMEOUT;
+        while let Some(chunk) = chunk_rx.recv().await {
+            if Instant::now() > deadline || !sender.send(chunk).await {
+                return;
+            }
+        }
+        match writer_task.await {
+            Ok(Ok(())) => sender.finish(),
+            Ok(Err(error)) => tracing::warn!(%error, "failed to write a list; the reply is truncated"),
+            Err(error) => tracing::error!(%error, "list writer task failed; the reply is truncated"),
+        }
+    };
+    tokio::spawn(forward.instrument(request_span()));
+    body
 }
 
 impl ChunkSender {
@@ -116,19 +126,6 @@ impl io::Write for ChunkWriter {
     }
 }
 
-impl HttpBody for ChunkedBody {
-    type Data = Bytes;
-    type Error = io::Error;
-
-    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<io::Result<Frame<Bytes>>>> {
-        self.chunks.poll_recv(cx).map(|chunk| match chunk {
-            Some(chunk) => Some(Ok(Frame::data(chunk))),
-            None if self.is_complete.load(Ordering::Acquire) => None,
-            None => Some(Err(io::ErrorKind::Interrupted.into())),
-        })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use http_body_util::BodyExt as _;
@@ -139,9 +136,8 @@ mod tests {
     async fn output_is_split_into_chunks() {
         let text: Vec<u8> = (0..=250).cycle().take(3 * CHUNK_BYTES + 7).collect();
         let written = text.clone();
-        let mut body = ChunkedBody::from_writer(move |out| {
-            written.chunks(1000).try_for_each(|part| out.write_all(part))
-        });
+        let mut body =
+            body_from_writer(move |out| written.chunks(1000).try_for_each(|part| out.write_all(part)));
         let (mut received, mut pieces) = (Vec::new(), 0);
         while let Some(frame) = body.frame().await {
             let chunk = frame.unwrap().into_data().unwrap();
@@ -154,12 +150,12 @@ mod tests {
 
     #[tokio::test]
     async fn truncated_body_ends_with_an_error() {
-        let failed = ChunkedBody::from_writer(|out| {
+        let failed = body_from_writer(|out| {
             out.write_all(b"a part")?;
             Err(io::ErrorKind::NotFound.into())
         });
         assert!(failed.collect().await.is_err());
-        let (sender, body) = ChunkedBody::channel();
+        let (sender, body) = body_channel();
         assert!(sender.send("a part").await);
         drop(sender);
         assert!(body.collect().await.is_err());
@@ -168,7 +164,7 @@ mod tests {
     #[tokio::test]
     async fn writing_stops_when_the_client_disconnects() {
         let (stopped, stop) = tokio::sync::oneshot::channel();
-        let body = ChunkedBody::from_writer(move |out| {
+        let body = body_from_writer(move |out| {
             let written = std::iter::repeat_n([7; 1000], 1_000_000).try_for_each(|part| out.write_all(&part));
             let _ = stopped.send(written.is_err());
             written

@@ -10,7 +10,7 @@ use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Number, optional};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply, to_single_line_json};
+use tessera_api_http::reply::{ChunkSender, Reply, to_single_line_json};
 use tessera_api_ops::audit::search_failure;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::decide::admins::audit_access::ViewAudit;
@@ -37,9 +37,9 @@ pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
     call.run(ViewAudit::default()).await?;
     // On a busy cluster, more rows have arrived since that signature.
     let end = call.shared.node.sign_audit_position(audit_log.head()).ok();
-    let (sender, chunks) = ChunkedBody::channel();
+    let (sender, reply) = Reply::chunked(NDJSON);
     tokio::spawn(send(audit_log, from, end, sender).instrument(request_span()));
-    Ok(Reply::streamed(NDJSON, chunks))
+    Ok(reply)
 }
 
 async fn send(audit_log: AuditLogReader, from: u64, end: Option<SealV1>, sender: ChunkSender) {

@@ -2,18 +2,13 @@
 //!
 //! The archive itself is not encrypted, except in transit, but the secrets in it stay encrypted with the cluster key.
 
-use std::io;
-use std::pin::Pin;
-use std::task::{Context, Poll};
-
-use bytes::Bytes;
 use http::HeaderValue;
-use hyper::body::{Body as HttpBody, Frame};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_node::backup::{BackupStream, StartBackupError};
+use tessera_node::backup::StartBackupError;
+use tessera_proto as proto;
 
 /// The content type; readers also recognise the archive by its first bytes.
 const ARCHIVE: HeaderValue = HeaderValue::from_static("application/vnd.tessera.archive");
@@ -27,22 +22,8 @@ pub(crate) const BACKUP: Doc =
 
 pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {
     match call.shared.node.backup(call.caller.clone()).await {
-        Ok(stream) => Ok(Reply::streamed(ARCHIVE, BackupBody(stream))),
+        Ok(stream) => Ok(Reply::from_receiver(ARCHIVE, stream)),
         Err(StartBackupError::Refused(refusal)) => Err(Failure::Unaudited(refusal)),
         Err(StartBackupError::Run(error)) => Err(Failure::Run(error)),
-    }
-}
-
-struct BackupBody(BackupStream);
-
-impl HttpBody for BackupBody {
-    type Data = Bytes;
-    type Error = io::Error;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, io::Error>>> {
-        self.0.poll_recv(cx).map(|chunk| chunk.map(|chunk| chunk.map(|bytes| Frame::data(bytes.into()))))
     }
 }
