@@ -7,28 +7,27 @@ use serde::Serialize;
 use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
 use tessera_core::text::ascii_json::escape_non_ascii;
 
+const INDENT: &[u8] = b"   ";
+
 pub(super) fn to_pretty_json<T: Serialize>(value: &T) -> Vec<u8> {
-    write(value, AsciiFormatter(PrettyFormatter::with_indent(b"   ")), 512)
+    to_bytes(value, PrettyFormatter::with_indent(INDENT), 512)
 }
 
 pub(super) fn write_pretty<T: Serialize>(out: &mut dyn io::Write, value: &T) -> io::Result<()> {
-    value.serialize(&mut Serializer::with_formatter(
-        out,
-        AsciiFormatter(PrettyFormatter::with_indent(b"   ")),
-    ))?;
-    Ok(())
+    let formatter = PrettyFormatter::with_indent(INDENT);
+    Ok(value.serialize(&mut Serializer::with_formatter(AsciiWriter(out), formatter))?)
 }
 
 /// Serializes to a single line with spaces after `,` and `:`.
 pub fn to_single_line_json<T: Serialize>(value: &T) -> Vec<u8> {
-    write(value, AsciiFormatter(SingleLineFormatter), 128)
+    to_bytes(value, SingleLineFormatter, 128)
 }
 
 /// Serializes `value`, or returns an empty buffer on error. Serialization fails only for maps with non-string keys, and
 /// no reply contains one.
-fn write<T: Serialize, F: Formatter>(value: &T, formatter: F, capacity: usize) -> Vec<u8> {
+fn to_bytes<T: Serialize, F: Formatter>(value: &T, formatter: F, capacity: usize) -> Vec<u8> {
     let mut out = Vec::with_capacity(capacity);
-    if value.serialize(&mut Serializer::with_formatter(&mut out, formatter)).is_err() {
+    if value.serialize(&mut Serializer::with_formatter(AsciiWriter(&mut out), formatter)).is_err() {
         out.clear();
     }
     out
@@ -50,48 +49,20 @@ impl Formatter for SingleLineFormatter {
     }
 }
 
-/// Escapes all characters except printable ASCII, and delegates layout to the inner formatter.
-struct AsciiFormatter<F>(F);
+/// Escapes the characters above `~`. They occur only in strings, and `serde_json` writes only whole characters.
+struct AsciiWriter<W>(W);
 
-impl<F: Formatter> Formatter for AsciiFormatter<F> {
-    fn write_string_fragment<W: io::Write + ?Sized>(&mut self, out: &mut W, text: &str) -> io::Result<()> {
-        out.write_all(escape_non_ascii(text).as_bytes())
+impl<W: io::Write> io::Write for AsciiWriter<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if bytes.iter().all(|byte| *byte <= b'~') {
+            return self.0.write(bytes);
+        }
+        let text = str::from_utf8(bytes).map_err(io::Error::other)?;
+        self.0.write_all(escape_non_ascii(text).as_bytes()).map(|()| bytes.len())
     }
 
-    fn begin_array<W: io::Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        self.0.begin_array(out)
-    }
-
-    fn end_array<W: io::Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        self.0.end_array(out)
-    }
-
-    fn begin_array_value<W: io::Write + ?Sized>(&mut self, out: &mut W, first: bool) -> io::Result<()> {
-        self.0.begin_array_value(out, first)
-    }
-
-    fn end_array_value<W: io::Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        self.0.end_array_value(out)
-    }
-
-    fn begin_object<W: io::Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        self.0.begin_object(out)
-    }
-
-    fn end_object<W: io::Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        self.0.end_object(out)
-    }
-
-    fn begin_object_key<W: io::Write + ?Sized>(&mut self, out: &mut W, first: bool) -> io::Result<()> {
-        self.0.begin_object_key(out, first)
-    }
-
-    fn begin_object_value<W: io::Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        self.0.begin_object_value(out)
-    }
-
-    fn end_object_value<W: io::Write + ?Sized>(&mut self, out: &mut W) -> io::Result<()> {
-        self.0.end_object_value(out)
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
     }
 }
 
