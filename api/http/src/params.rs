@@ -40,6 +40,7 @@ enum Value {
 pub struct ControlParams {
     /// The HTTP status to use for errors, as requested by the client.
     pub httperror: Option<String>,
+    last_httperror: Option<String>,
     /// The client's address according to a trusted caller.
     pub client: Option<String>,
     /// The CSRF token, sent as a field because HTML forms cannot set headers.
@@ -177,6 +178,12 @@ impl Params {
     #[must_use]
     pub fn get_owned(&self, name: &str) -> Option<String> {
         self.non_empty(name).map(str::to_owned)
+    }
+
+    /// Returns true if the parameter is `word`, in any case.
+    #[must_use]
+    pub fn equals(&self, name: &str, word: &str) -> bool {
+        self.text(name).is_some_and(|text| text.eq_ignore_ascii_case(word))
     }
 
     /// Returns the transaction ID from `state`, `transactionid` or privacyIDEA's `transaction_id`.

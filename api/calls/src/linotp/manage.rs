@@ -58,7 +58,7 @@ impl GridQuery {
             page: params.number("page")?.unwrap_or(1).max(1),
             size: params.number("rp")?.filter(|size| *size > 0).unwrap_or(DEFAULT_PAGE_SIZE),
             sort_by: params.get_owned("sortname"),
-            descending: params.text("sortorder").is_some_and(|order| order.eq_ignore_ascii_case("desc")),
+            descending: params.equals("sortorder", "desc"),
             query: params.get_owned("query"),
             field: params.get_owned("qtype"),
         })

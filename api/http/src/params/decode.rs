@@ -4,14 +4,13 @@
 //! the fields without a body that Werkzeug sends.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 
 use percent_encoding::percent_decode;
 use tessera_core::text::charset::decode_utf8_or_windows_1252;
 use tessera_core::user::user_input::is_garbled;
 use zeroize::Zeroizing;
 
-use super::{ControlParams, MAX_PARAMETERS, Params, Value};
+use super::{MAX_PARAMETERS, Params, Value};
 
 /// The encoding of a request body.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,36 +68,26 @@ fn boundary(attributes: &str) -> Option<String> {
 /// # Errors
 /// If the body does not match its type, or there are too many parameters.
 pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params, DecodeError> {
-    let mut collector = ParamsBuilder::default();
+    let mut params = Params::default();
     if !matches!(kind, BodyKind::Json) {
-        collector.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
+        params.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
     }
-    let query_len = collector.entries.len();
+    params.query_len = params.entries.len();
     match kind {
-        BodyKind::Json => collector.parse_json(body)?,
+        BodyKind::Json => params.parse_json(body)?,
         BodyKind::None => {}
-        BodyKind::Form => collector.parse_urlencoded(body)?,
-        BodyKind::Multipart(boundary) => collector.parse_multipart(body, &boundary)?,
+        BodyKind::Form => params.parse_urlencoded(body)?,
+        BodyKind::Multipart(boundary) => params.parse_multipart(body, &boundary)?,
     }
-    Ok(collector.finish(query_len))
+    if params.has_invalid_utf8() {
+        // Matches LinOTP, whose fallback parser lets the last value win.
+        params.control.httperror = params.control.last_httperror.take();
+    }
+    Ok(params)
 }
 
-#[derive(Default)]
-struct ParamsBuilder {
-    entries: Vec<(String, Value)>,
-    files: Vec<(String, String, Vec<u8>)>,
-    control: ControlParams,
-    last_httperror: Option<String>,
-    latin1: bool,
-    garbled: bool,
-    repeated: BTreeSet<String>,
-}
-
-impl ParamsBuilder {
+impl Params {
     fn parse_urlencoded(&mut self, text: &[u8]) -> Result<(), DecodeError> {
-        if text.is_empty() {
-            return Ok(());
-        }
         for pair in text.split(|byte| *byte == b'&').filter(|pair| !pair.is_empty()) {
             let at = pair.iter().position(|byte| *byte == b'=').unwrap_or(pair.len());
             let (name, value) = pair.split_at_checked(at).unwrap_or((pair, b""));
@@ -112,13 +101,13 @@ impl ParamsBuilder {
     /// Decodes a form name or value, borrowing when there is nothing to unescape.
     fn decode_form_text<'a>(&mut self, bytes: &'a [u8]) -> Cow<'a, str> {
         if bytes.iter().any(|byte| matches!(byte, b'+' | b'%')) {
-            return self.text(&form_decode(bytes)).into();
+            return self.decode_text(&form_decode(bytes)).into();
         }
-        std::str::from_utf8(bytes).map_or_else(|_| self.text(bytes).into(), Cow::Borrowed)
+        std::str::from_utf8(bytes).map_or_else(|_| self.decode_text(bytes).into(), Cow::Borrowed)
     }
 
     /// Decodes UTF-8, falling back to Latin-1 and recording that it did.
-    fn text(&mut self, bytes: &[u8]) -> String {
+    fn decode_text(&mut self, bytes: &[u8]) -> String {
         let (text, is_utf8) = utf8_or_latin1(bytes);
         self.latin1 |= !is_utf8;
         text
@@ -150,7 +139,7 @@ impl ParamsBuilder {
             if let Value::Text(text) = value {
                 slot.get_or_insert_with(|| text.clone());
                 if name == "httperror" {
-                    self.last_httperror = Some(text);
+                    self.control.last_httperror = Some(text);
                 }
             }
             return Ok(());
@@ -177,7 +166,7 @@ impl ParamsBuilder {
     }
 
     fn parse_json(&mut self, body: &[u8]) -> Result<(), DecodeError> {
-        let body = Zeroizing::new(self.text(body));
+        let body = Zeroizing::new(self.decode_text(body));
         let object: serde_json::Map<String, serde_json::Value> =
             serde_json::from_str(&body).map_err(|_| DecodeError::Json)?;
         for (name, value) in object {
@@ -205,7 +194,7 @@ impl ParamsBuilder {
             match parse_part_header(&head) {
                 Some((name, None)) => {
                     self.latin1 |= !is_utf8;
-                    let value = self.text(content);
+                    let value = self.decode_text(content);
                     self.add(&name, value)?;
                 }
                 Some((name, Some(_))) if self.files.iter().any(|(known, _, _)| *known == name) => {}
@@ -218,15 +207,6 @@ impl ParamsBuilder {
             rest = next;
         }
         Ok(())
-    }
-
-    fn finish(self, query_len: usize) -> Params {
-        let Self { entries, files, mut control, last_httperror, latin1, garbled, repeated } = self;
-        if latin1 || garbled {
-            // Matches LinOTP, whose fallback parser lets the last value win.
-            control.httperror = last_httperror;
-        }
-        Params { entries, files, control, latin1, garbled, repeated, query_len, doc: None }
     }
 }
 

@@ -128,7 +128,7 @@ fn parse_request(call: &Call) -> ShowTokens {
         view_realm: params.get_owned("viewrealm"),
         filter: params.get_owned("filter"),
         sort_by: params.get_owned("sortby"),
-        descending: params.text("sortdir").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
+        descending: params.equals("sortdir", "desc"),
         page: params.text("page").map(str::to_owned),
         page_size: params.get_owned("pagesize"),
         user_fields: user_fields(params),

@@ -78,7 +78,7 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let (page, size) = paging(params)?;
     let sort_by = params.get_owned("sortBy").unwrap_or_else(|| "username".to_owned());
-    let descending = params.text("sortOrder").is_some_and(|text| text.eq_ignore_ascii_case("desc"));
+    let descending = params.equals("sortOrder", "desc");
     if !USER_FIELDS.contains(&sort_by.as_str()) {
         return Err(invalid_param("sortBy", "unknown user field").into());
     }

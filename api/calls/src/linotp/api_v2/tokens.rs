@@ -207,7 +207,7 @@ fn parse_request(call: &Call) -> Result<(ShowTokens, u64), Refusal> {
         view_realm: params.get_owned("realm"),
         filter: params.get_owned("searchTerm"),
         sort_by: Some(sort_by.ok_or_else(|| invalid_param("sortBy", "unknown token field"))?),
-        descending: params.text("sortOrder").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
+        descending: params.equals("sortOrder", "desc"),
         page: (size != Some(0)).then(|| page.saturating_add(1).to_string()),
         page_size: size.map(|size| size.to_string()),
         owner_id: params.get_owned("userId"),

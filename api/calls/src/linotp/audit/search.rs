@@ -162,7 +162,7 @@ pub(crate) fn parse_query(params: &Params) -> Result<(Query, u64), Refusal> {
         conditions: conditions(params)?,
         match_any: params.is_set("or"),
         sort,
-        descending: params.text("sortorder").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
+        descending: params.equals("sortorder", "desc"),
         skip,
         take,
         ..Query::default()

@@ -98,7 +98,7 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
             invalid_param("sortby", format!("expected one of {}", SORTABLE_COLUMNS.join(", "))).into()
         );
     }
-    let descending = params.text("sortdir").is_some_and(|text| text.eq_ignore_ascii_case("desc"));
+    let descending = params.equals("sortdir", "desc");
     let csv = params.text("outform") == Some("csv");
     let (_, reports) = visible_reports(&call, &SHOW, &statuses).await?;
     let mut order = SortIndex::default();

@@ -103,10 +103,6 @@ fn raw_param(params: &Params, name: &str) -> Option<String> {
     params.text(name).map(str::to_owned)
 }
 
-fn is_forced(params: &Params) -> bool {
-    params.text("enforce").is_some_and(|text| text.eq_ignore_ascii_case("true"))
-}
-
 const ENFORCE: Param =
     optional("enforce", OneOf(&["true"]), "apply the change even if it locks administrators out");
 const FILTER: &[Param] = &[
@@ -145,8 +141,11 @@ pub(crate) const SET_POLICY: Doc = Doc::new(
 pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let kept = params.text("keep").unwrap_or_default().split(',').map(|field| field.trim().to_owned());
-    let request =
-        SetPolicy { kept: kept.collect(), enforce: is_forced(params), ..set_policy_request(params) };
+    let request = SetPolicy {
+        kept: kept.collect(),
+        enforce: params.equals("enforce", "true"),
+        ..set_policy_request(params)
+    };
     let [scope, action] = ["scope", "action"].map(|key| params.text(key).unwrap_or_default());
     let preview = PreviewLostRights { saved: Some(request.clone()), ..PreviewLostRights::default() };
     let lockout =
@@ -176,7 +175,8 @@ pub(crate) const DEL_POLICY: Doc =
         .with_params(&[&[required("name", Text, "comma-separated names"), ENFORCE]]);
 
 pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
-    let request = DelPolicy { name: raw_param(&call.params, "name"), enforce: is_forced(&call.params) };
+    let request =
+        DelPolicy { name: raw_param(&call.params, "name"), enforce: call.params.equals("enforce", "true") };
     let deleted = request.name.iter().flat_map(|names| names.split(',')).map(str::to_owned).collect();
     let lockout = match has_authorization_policies(&call) {
         true => sign_in_warning(&call, PreviewLostRights { deleted, ..PreviewLostRights::default() }).await,
@@ -230,7 +230,7 @@ pub(crate) async fn get_policy(mut call: Call) -> Result<Reply, Failure> {
         ..filter(&call.params)
     };
     let policies = call.run(request).await?;
-    if !call.params.text("export").is_some_and(|text| text.eq_ignore_ascii_case("true")) {
+    if !call.params.equals("export", "true") {
         return Ok(reply::value(policies_by_name(&policies)));
     }
     let file = export(policies.iter().map(AsRef::as_ref));
@@ -293,7 +293,7 @@ pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
     let number = |name: &str| -> Result<Option<usize>, Refusal> { params.number(name) };
     let page = number("page")?.unwrap_or(1).max(1);
     let size = number("rp")?.unwrap_or(0);
-    let descending = params.text("sortorder").is_some_and(|order| order.eq_ignore_ascii_case("desc"));
+    let descending = params.equals("sortorder", "desc");
     let policies = call.run(ListPolicies { filter: filter(params), sort_by, descending }).await?;
     let first = if size == 0 { 0 } else { (page - 1).saturating_mul(size) };
     let visible = policies.iter().skip(first).take(if size == 0 { usize::MAX } else { size });

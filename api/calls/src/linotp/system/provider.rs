@@ -99,7 +99,7 @@ fn definition(call: &mut Call) -> SetProvider {
         class: params.get_owned("class"),
         timeout: params.get_owned("timeout"),
         config,
-        default: params.text("default").is_some_and(|text| text.eq_ignore_ascii_case("true")),
+        default: params.equals("default", "true"),
     }
 }
 

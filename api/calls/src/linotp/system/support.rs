@@ -49,7 +49,7 @@ pub(crate) const SET_SUPPORT: Doc =
 /// Supports `format=xml` for forms that display the reply in a frame.
 pub(crate) async fn set_support(call: Call) -> Result<Reply, Failure> {
     let license = read_license(&call.params)?;
-    let as_xml = call.params.text("format").is_some_and(|format| format.eq_ignore_ascii_case("xml"));
+    let as_xml = call.params.equals("format", "xml");
     match call.run(SetSupport { license }).await {
         Ok(()) if as_xml => Ok(xml_success("True", &[])),
         Ok(()) => Ok(reply::value(true)),

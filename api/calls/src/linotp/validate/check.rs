@@ -119,7 +119,7 @@ pub(super) fn read(call: &mut Call) -> Check {
         serial: params.get_owned("serial"),
         token_type: params.get_owned("token_type"),
         transaction_id: params.transaction().map(str::to_owned),
-        auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
+        auth_info: params.equals("auth_info", "true"),
         options: options(call),
         idempotency_key: None,
         source: source(call),

@@ -41,7 +41,7 @@ pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
         pass,
         token_type: params.get_owned("token_type"),
         transaction_id: params.transaction().map(str::to_owned),
-        auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
+        auth_info: params.equals("auth_info", "true"),
         options: options(&call),
         idempotency_key,
         source: source(&call),

@@ -56,7 +56,7 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
         transaction_id: params.transaction().map(str::to_owned),
         pass,
         token_type: params.get_owned("token_type"),
-        auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
+        auth_info: params.equals("auth_info", "true"),
         options: options(&call),
         source: source(&call),
         idempotency_key: call.idempotency_key.clone(),
