@@ -3,19 +3,20 @@
 pub mod drop_reason;
 mod login_stats;
 mod radius_drops;
-mod unserved;
 
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use prometheus::{
     Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
 };
 use tessera_node::Cause;
+use tessera_proto::named_enum;
 
 use self::login_stats::LoginCountsSnapshots;
 use self::radius_drops::DropTracker;
-use self::unserved::UnservedRequests;
 use crate::rate_limit::LimitKey;
 use crate::reply::ReplyOutcome;
 
@@ -23,32 +24,39 @@ use crate::reply::ReplyOutcome;
 const BUCKETS: [f64; 14] =
     [0.000_5, 0.001, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0];
 
+/// A flood of unserved requests must not fill the log.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
 pub struct Metrics {
     pub registry: Registry,
     requests: IntCounterVec,
     duration: HistogramVec,
     in_flight: IntGauge,
-    rate_limited: [IntCounter; 6],
-    unserved: UnservedRequests,
+    rate_limited: IntCounterVec,
+    unserved: IntCounterVec,
+    /// When each cause of `unserved` was last logged.
+    logged_at: Mutex<BTreeMap<&'static str, Instant>>,
     snapshots: LoginCountsSnapshots,
     pub drop_tracker: DropTracker,
 }
 
-/// The limit that a request exceeded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Limit {
-    /// Failures per client address.
-    Client,
-    /// Failures per user.
-    User,
-    /// The limit on the request size.
-    Size,
-    /// The request timeout.
-    Time,
-    /// The rate limit on state changes made by unauthenticated requests.
-    Writes,
-    /// The limit on audit rows from unauthenticated requests. The request was served but not audited.
-    Audit,
+named_enum! {
+    /// The limit that a request exceeded.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Limit {
+        /// Failures per client address.
+        Client = "client",
+        /// Failures per user.
+        User = "user",
+        /// The limit on the request size.
+        Size = "size",
+        /// The request timeout.
+        Time = "time",
+        /// The rate limit on state changes made by unauthenticated requests.
+        Writes = "writes",
+        /// The limit on audit rows from unauthenticated requests. The request was served but not audited.
+        Audit = "audit",
+    }
 }
 
 impl From<LimitKey> for Limit {
@@ -96,15 +104,14 @@ impl Metrics {
         registry.register(Box::new(duration.clone()))?;
         let in_flight = IntGauge::new("tessera_api_requests_in_flight", "Requests currently in flight.")?;
         registry.register(Box::new(in_flight.clone()))?;
-        let rate_limited = IntCounterVec::new(
-            Opts::new("tessera_api_turned_away_total", "Rejected requests, by the limit exceeded."),
-            &["limit"],
-        )?;
-        registry.register(Box::new(rate_limited.clone()))?;
-        let rate_limited = ["client", "user", "size", "time", "writes", "audit"]
-            .map(|limit| rate_limited.with_label_values(&[limit]));
+        let help = "Rejected requests, by the limit exceeded.";
+        let rate_limited =
+            counters(&registry, "tessera_api_turned_away_total", help, "limit", &Limit::NAMES)?;
+        let help =
+            "Requests that got a 503 or no RADIUS reply because the node was busy or unavailable, by cause.";
         Ok(Self {
-            unserved: UnservedRequests::new(&registry)?,
+            unserved: counters(&registry, "tessera_api_unserved_total", help, "cause", &Cause::NAMES)?,
+            logged_at: Mutex::default(),
             drop_tracker: DropTracker::new(&registry)?,
             registry,
             requests,
@@ -122,20 +129,23 @@ impl Metrics {
     }
 
     pub fn record_limit_exceeded(&self, limit: Limit) {
-        let [client, user, size, time, writes, audit] = &self.rate_limited;
-        match limit {
-            Limit::Client => client,
-            Limit::User => user,
-            Limit::Writes => writes,
-            Limit::Audit => audit,
-            Limit::Size => size,
-            Limit::Time => time,
-        }
-        .inc();
+        self.rate_limited.with_label_values(&[limit.name()]).inc();
     }
 
     pub(crate) fn record_unserved(&self, cause: Cause) {
-        self.unserved.record(cause);
+        let counter = self.unserved.with_label_values(&[cause.name()]);
+        counter.inc();
+        let mut logged_at = self.logged_at.lock();
+        if logged_at.get(cause.name()).is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
+            logged_at.insert(cause.name(), Instant::now());
+            drop(logged_at);
+            tracing::warn!(
+                cause = cause.name(),
+                total = counter.get(),
+                "failed to serve a request: {}",
+                cause.message()
+            );
+        }
     }
 
     pub fn endpoint(&self, path: &'static str) -> EndpointMetrics {
@@ -145,6 +155,22 @@ impl Metrics {
             series: OnceLock::new(),
         }
     }
+}
+
+/// Registers a counter for each value of a label. An alert sees a first event only if the series was 0 before.
+fn counters(
+    registry: &Registry,
+    name: &str,
+    help: &str,
+    label: &str,
+    values: &[&str],
+) -> prometheus::Result<IntCounterVec> {
+    let counters = IntCounterVec::new(Opts::new(name, help), &[label])?;
+    for value in values {
+        counters.with_label_values(&[*value]);
+    }
+    registry.register(Box::new(counters.clone()))?;
+    Ok(counters)
 }
 
 impl EndpointMetrics {

@@ -14,6 +14,9 @@ macro_rules! named_enum {
             /// All variants, in the order of their declaration.
             $vis const ALL: [Self; [$($name),+].len()] = [$(Self::$variant),+];
 
+            /// Their names, in the same order.
+            $vis const NAMES: [&'static str; [$($name),+].len()] = [$($name),+];
+
             /// Returns the name that users and programs see.
             #[must_use]
             $vis const fn name(self) -> &'static str {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use parking_lot::Mutex;
-use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
+use prometheus::{IntCounterVec, Registry};
 use tessera_core::time::UnixMillis;
 use tessera_texts::Language;
 
@@ -17,7 +17,7 @@ const RETENTION_SECONDS: u64 = 600;
 
 /// The packets that this node has dropped.
 pub struct DropTracker {
-    counters: BTreeMap<DropReason, IntCounter>,
+    counters: IntCounterVec,
     last: Mutex<BTreeMap<DropReason, LastDrop>>,
 }
 
@@ -29,20 +29,14 @@ struct LastDrop {
 
 impl DropTracker {
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let opts = Opts::new(
-            "tessera_radius_dropped_total",
-            "RADIUS packets dropped without processing, by reason.",
-        );
-        let all = IntCounterVec::new(opts, &["reason"])?;
-        registry.register(Box::new(all.clone()))?;
-        let counters = DropReason::ALL.map(|reason| (reason, all.with_label_values(&[reason.name()]))).into();
+        let help = "RADIUS packets dropped without processing, by reason.";
+        let counters =
+            super::counters(registry, "tessera_radius_dropped_total", help, "reason", &DropReason::NAMES)?;
         Ok(Self { counters, last: Mutex::default() })
     }
 
     pub fn record_drop(&self, reason: DropReason, from: IpAddr, now: UnixMillis) {
-        if let Some(counter) = self.counters.get(&reason) {
-            counter.inc();
-        }
+        self.counters.with_label_values(&[reason.name()]).inc();
         if reason == DropReason::Duplicate {
             return;
         }

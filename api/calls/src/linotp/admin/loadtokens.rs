@@ -54,25 +54,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
 )
 .with_params(&[&[
     required("file", File, "the token file to import"),
-    required(
-        "type",
-        OneOf(&[
-            "aladdin-xml",
-            "oathcsv",
-            "yubikeycsv",
-            "feitian",
-            "pskc",
-            "dpw",
-            "dat",
-            "privacyidea-csv",
-            "duo-csv",
-            "otpauth",
-            "pam-oath",
-            "google-authenticator",
-            "keycloak",
-        ]),
-        "file format",
-    ),
+    required("type", OneOf(&Format::NAMES), "file format"),
     optional("realm", Text, "realm to import the tokens into"),
     optional("targetrealm", Text, "alias of `realm`"),
     optional("enable", Flag, "enable the tokens immediately (default: true)"),
@@ -233,7 +215,7 @@ fn read(
 ) -> Result<(ImportOptions, SecretText), ReadError> {
     let kind = params.non_empty("type").ok_or_else(|| ReadError::Json(empty_file_error()))?.to_owned();
     let format = Format::named(&kind).ok_or_else(|| {
-        let formats = Format::ALL.map(Format::name).join(", ");
+        let formats = Format::NAMES.join(", ");
         ReadError::Formatted(format!("Unknown file type: {kind}. Supported types: {formats}").into())
     })?;
     let mut options = options(params, format)?;
