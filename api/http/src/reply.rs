@@ -181,6 +181,12 @@ impl Reply {
         self
     }
 
+    /// Sets the outcome of a reply that reports a verdict.
+    #[must_use]
+    pub const fn rejected_unless(self, is_accepted: bool) -> Self {
+        self.outcome(if is_accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected })
+    }
+
     /// Adds security headers without overwriting existing ones.
     #[must_use]
     pub(crate) fn with_security_headers(mut self, https: bool) -> Self {

@@ -8,7 +8,7 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Param, Secret, Text, optional, value, value_with_detail};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, NO_DETAIL, Reply, ReplyOutcome};
+use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::login::phone_app::{EnrollPhone, Poll, PrivacyideaPushResponse, UpdatePushAddress};
 use tessera_core::decision::Refusal;
 
@@ -100,13 +100,7 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
         })
         .await
         .map_err(bad_request)?;
-    let outcome = if push_result.is_accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
-    let reply = match push_result.code {
-        Some(display_code) => {
-            let message = "Enter this code on the login screen";
-            reply::success(push_result.is_accepted, 1, Some(CodeDetail { display_code, message }))
-        }
-        None => reply::success(push_result.is_accepted, 1, NO_DETAIL),
-    };
-    Ok(reply.outcome(outcome))
+    let message = "Enter this code on the login screen";
+    let detail = push_result.code.map(|display_code| CodeDetail { display_code, message });
+    Ok(reply::success(push_result.is_accepted, 1, detail).rejected_unless(push_result.is_accepted))
 }

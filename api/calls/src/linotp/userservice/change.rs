@@ -32,7 +32,7 @@ async fn run(call: &Call, change: Change, key: &str) -> Result<Reply, Failure> {
         Ok(done) => {
             let response =
                 reply::value(json!({ key: if is_flag { Value::from(done) } else { Value::from(1) } }));
-            Ok(response.outcome(if done { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
+            Ok(response.rejected_unless(done))
         }
         Err(Failure::Refused { refusal: refusal @ Refusal::UnknownSerial(_), .. }) if is_silent => {
             Ok(reply::value(json!({})).outcome(ReplyOutcome::Rejected).with_error(&refusal))
@@ -150,6 +150,6 @@ pub(crate) async fn find(mut call: Call) -> Result<Reply, Failure> {
         token_type: call.params.get_owned("type"),
     };
     let found = call.run_in_session("getSerialByOtp", action).await?;
-    let outcome = if found.is_some() { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
-    Ok(reply::value(json!({ "serial": found.as_ref().map_or("", Serial::as_str) })).outcome(outcome))
+    Ok(reply::value(json!({ "serial": found.as_ref().map_or("", Serial::as_str) }))
+        .rejected_unless(found.is_some()))
 }

@@ -1,7 +1,7 @@
 //! Renders tokens, challenges and results in the format that LinOTP's self-service application expects.
 
 use serde_json::{Map, Value, json};
-use tessera_api_http::reply::{self, Reply, ReplyOutcome, png_uri};
+use tessera_api_http::reply::{self, Reply, png_uri};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::transaction::ChallengeStatus;
@@ -70,9 +70,5 @@ pub(super) fn challenge_state(status: &ChallengeStatus) -> Value {
 /// Renders a login result. The self-service app treats any `detail` as a further login step, so the final reply
 /// omits it even if a policy asks for details.
 pub(super) fn verdict_reply(accepted: bool, id: u64, detail: Option<Value>) -> Reply {
-    reply::success(accepted, id, detail).outcome(if accepted {
-        ReplyOutcome::Ok
-    } else {
-        ReplyOutcome::Rejected
-    })
+    reply::success(accepted, id, detail).rejected_unless(accepted)
 }

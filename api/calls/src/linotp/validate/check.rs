@@ -12,7 +12,7 @@ use tessera_api_http::reply::Reply;
 use tessera_core::decide::login::validate::Check;
 
 use super::detail_schema::DetailSchema;
-use super::idempotency::{self, CheckOutcome};
+use super::idempotency::{self, hide_refusal};
 use super::login_source::{CALLING_STATION_ID, source};
 use super::passkey;
 use super::response::{QrOptions, login_failed, render};
@@ -94,34 +94,36 @@ pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
     if call.params.non_empty("credential_id").is_some() {
         return Box::pin(passkey::check(&call)).await;
     }
-    let request = Check { idempotency_key: call.idempotency_key.clone(), ..read(&mut call) };
+    let request = read(&mut call);
     let qr = QrOptions::read(&call.params);
-    Ok(match idempotency::run(&call, request, identity).await? {
-        CheckOutcome::Verdict(verdict) => render(&verdict, qr.as_ref()),
-        CheckOutcome::Refused => login_failed(),
-        CheckOutcome::Reply(reply) => reply,
-    })
+    match idempotency::run(&call, request, identity).await {
+        Ok(verdict) => Ok(render(&verdict, qr.as_ref())),
+        Err(failure) => hide_refusal(failure, login_failed),
+    }
 }
 
-/// Parses the request for `check` and `simplecheck`.
+/// Parses the request of the checks by user.
 pub(super) fn read(call: &mut Call) -> Check {
+    let check = read_all(call);
+    let Some(challenge) = call.params.get_owned("challenge") else { return check };
+    // If `challenge` is not empty, ignore all other options, including `serial` and `state`.
+    let Check { user, pass, idempotency_key, source, .. } = check;
+    let options = BTreeMap::from([("challenge".to_owned(), challenge)]);
+    Check { user, pass, options, idempotency_key, source, ..Check::default() }
+}
+
+pub(super) fn read_all(call: &mut Call) -> Check {
     let pass = call.params.take_secret("pass");
-    let user = call.user();
-    if let Some(challenge) = call.params.get_owned("challenge") {
-        // If `challenge` is not empty, ignore all other options, including `serial` and `state`.
-        let options = BTreeMap::from([("challenge".to_owned(), challenge)]);
-        return Check { user, pass, options, source: source(call), ..Check::default() };
-    }
     let params = &call.params;
     Check {
-        user,
+        user: call.user(),
         pass,
         serial: params.get_owned("serial"),
         token_type: params.get_owned("token_type"),
         transaction_id: params.transaction().map(str::to_owned),
         auth_info: params.equals("auth_info", "true"),
         options: options(call),
-        idempotency_key: None,
+        idempotency_key: call.idempotency_key.clone(),
         source: source(call),
         ..Check::default()
     }

@@ -16,6 +16,7 @@ use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
 
 use super::detail::{fields, merge_fields};
 use super::detail_schema::DetailSchema;
+use super::idempotency::hide_refusal;
 use super::response::login_failed;
 
 #[derive(JsonSchema)]
@@ -87,8 +88,7 @@ pub(crate) async fn check_status(mut call: Call) -> Result<Reply, Failure> {
     };
     match call.run(request).await {
         Ok(found) => Ok(render(&found)),
-        Err(Failure::Refused { .. }) => Ok(login_failed()),
-        Err(other) => Err(other),
+        Err(failure) => hide_refusal(failure, login_failed),
     }
 }
 

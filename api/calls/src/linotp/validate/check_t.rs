@@ -15,7 +15,7 @@ use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerd
 use super::check::options;
 use super::detail::{Member, fields, merge_fields, verdict_fields};
 use super::detail_schema::DetailSchema;
-use super::idempotency::reused_key;
+use super::idempotency::hide_refusal;
 use super::login_source::{CALLING_STATION_ID, source};
 use super::response::{QrOptions, login_failed, render};
 
@@ -88,10 +88,9 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
                 verdict.detail.as_ref(),
             );
             let reply = reply::success(CheckResult { value, failcount }, 1, Some(detail));
-            Ok(reply.outcome(if value { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
+            Ok(reply.rejected_unless(value))
         }
-        Err(Failure::Refused { refusal, .. }) => Ok(reused_key(&refusal).unwrap_or_else(login_failed)),
-        Err(other) => Err(other),
+        Err(failure) => hide_refusal(failure, login_failed),
     }
 }
 

@@ -4,13 +4,13 @@ use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Secret, required, value_with_detail};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
+use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::login::yubikey::CheckYubikey;
 
 use super::check::options;
 use super::detail::{fields, merge_fields};
 use super::detail_schema::DetailSchema;
-use super::idempotency::reused_key;
+use super::idempotency::hide_refusal;
 use super::response::login_failed;
 
 pub(crate) const CHECK_YUBIKEY: Doc =
@@ -37,10 +37,8 @@ pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
             let owner = owner.map(|(user, realm)| fields([("user", json!(user)), ("realm", json!(realm))]));
             let detail = merge_fields(owner.unwrap_or_default(), verdict.detail.as_ref());
             let detail = Some(detail).filter(|Members(members)| !members.is_empty());
-            let outcome = if verdict.accepted { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
-            Ok(reply::success(verdict.accepted, 0, detail).outcome(outcome))
+            Ok(reply::success(verdict.accepted, 0, detail).rejected_unless(verdict.accepted))
         }
-        Err(Failure::Refused { refusal, .. }) => Ok(reused_key(&refusal).unwrap_or_else(login_failed)),
-        Err(other) => Err(other),
+        Err(failure) => hide_refusal(failure, login_failed),
     }
 }

@@ -10,38 +10,22 @@ use tessera_core::decision::Refusal;
 
 use super::push_wait;
 
-pub(super) enum CheckOutcome {
-    Verdict(Box<Verdict>),
-    /// Reported as a failed login.
-    Refused,
-    /// An error reply for an invalid request. It must be distinguishable from a failed login.
-    Reply(Reply),
-}
-
-/// Runs a check on the node. `wrap` converts a follow-up check into the same request type.
-pub(super) async fn run<R>(call: &Call, request: R, wrap: fn(Check) -> R) -> Result<CheckOutcome, Failure>
+/// Runs a check, and waits for the phone if a policy says so. `wrap` converts the follow-up check into the same request type.
+pub(super) async fn run<R>(call: &Call, request: R, wrap: fn(Check) -> R) -> Result<Box<Verdict>, Failure>
 where
     R: Request<Reply = Verdict>,
 {
-    let outcome = decide(call, request).await?;
-    let CheckOutcome::Verdict(verdict) = &outcome else { return Ok(outcome) };
-    match push_wait::await_phone(call, verdict).await? {
-        None => Ok(outcome),
-        Some(check) => decide(call, wrap(*check)).await,
+    let verdict = Box::new(call.run(request).await?);
+    match push_wait::await_phone(call, &verdict).await? {
+        None => Ok(verdict),
+        Some(check) => call.run(wrap(*check)).await.map(Box::new),
     }
 }
 
-async fn decide<R>(call: &Call, request: R) -> Result<CheckOutcome, Failure>
-where
-    R: Request<Reply = Verdict>,
-{
-    match call.run(request).await {
-        Ok(verdict) => Ok(CheckOutcome::Verdict(Box::new(verdict))),
-        Err(Failure::Refused { refusal, .. }) => {
-            Ok(reused_key(&refusal).map_or(CheckOutcome::Refused, CheckOutcome::Reply))
-        }
-        Err(other) => Err(other),
-    }
+/// Reports a refusal as a failed login, without its reason. Only a reused key must be distinguishable from that.
+pub(super) fn hide_refusal(failure: Failure, rejection: fn() -> Reply) -> Result<Reply, Failure> {
+    let Failure::Refused { refusal, .. } = failure else { return Err(failure) };
+    Ok(reused_key(&refusal).unwrap_or_else(rejection))
 }
 
 /// Returns the reply to a key that came with another request, with the status that the IETF draft "The Idempotency-Key

@@ -17,7 +17,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
 use super::detail::{fields, from_verdict, merge_fields};
-use super::idempotency::reused_key;
+use super::idempotency::hide_refusal;
 use super::response::login_failed;
 
 /// The prompt shown to the user.
@@ -145,7 +145,6 @@ pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
         Ok(PasskeyVerdict { verdict, user: None }) => {
             Ok(reply::success(false, 1, from_verdict(&verdict)).outcome(ReplyOutcome::Rejected))
         }
-        Err(Failure::Refused { refusal, .. }) => Ok(reused_key(&refusal).unwrap_or_else(login_failed)),
-        Err(other) => Err(other),
+        Err(failure) => hide_refusal(failure, login_failed),
     }
 }

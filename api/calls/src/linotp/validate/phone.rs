@@ -3,9 +3,10 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Param, TRANSACTION_PARAMS, Text, required, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, ReplyOutcome, status_false_reply};
+use tessera_api_http::reply::{self, Reply, status_false_reply};
 use tessera_core::decide::login::phone_app::{LinotpPushResponse, Pair};
 
+use super::idempotency::hide_refusal;
 use super::response::login_failed;
 
 pub(crate) const PAIR: Doc =
@@ -20,8 +21,7 @@ pub(crate) const PAIR: Doc =
 pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
     match call.run(Pair { response: call.params.get_owned("pairing_response") }).await {
         Ok(()) => Ok(reply::value(false)),
-        Err(Failure::Refused { .. }) => Ok(status_false_reply()),
-        Err(other) => Err(other),
+        Err(failure) => hide_refusal(failure, status_false_reply),
     }
 }
 
@@ -51,12 +51,7 @@ async fn decide(call: &Call, accepts: bool) -> Result<Reply, Failure> {
         accepts,
     };
     match call.run(request).await {
-        Ok(is_recorded) => Ok(reply::value(is_recorded).outcome(if is_recorded {
-            ReplyOutcome::Ok
-        } else {
-            ReplyOutcome::Rejected
-        })),
-        Err(Failure::Refused { .. }) => Ok(login_failed()),
-        Err(other) => Err(other),
+        Ok(is_recorded) => Ok(reply::value(is_recorded).rejected_unless(is_recorded)),
+        Err(failure) => hide_refusal(failure, login_failed),
     }
 }

@@ -157,17 +157,13 @@ pub(super) fn login_failed() -> Reply {
 /// Renders a verdict as JSON or as a QR code.
 pub(super) fn render(verdict: &Verdict, qr: Option<&QrOptions>) -> Reply {
     let reply = render_with_detail(verdict.accepted(), verdict, qr);
-    reply.unwrap_or_else(|| reply::login_result(verdict.accepted())).outcome(outcome(verdict))
+    reply.unwrap_or_else(|| reply::login_result(verdict.accepted())).rejected_unless(verdict.accepted())
 }
 
 /// Renders a verdict with a custom `result.value`.
 pub(super) fn render_as<V: Serialize>(value: &V, verdict: &Verdict) -> Reply {
     let reply = render_with_detail(value, verdict, None);
-    reply.unwrap_or_else(|| reply::success(value, 0, NO_DETAIL)).outcome(outcome(verdict))
-}
-
-const fn outcome(verdict: &Verdict) -> ReplyOutcome {
-    if verdict.accepted() { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }
+    reply.unwrap_or_else(|| reply::success(value, 0, NO_DETAIL)).rejected_unless(verdict.accepted())
 }
 
 /// Renders the reply if it has a `detail`.

@@ -8,11 +8,11 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, USER, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::login::validate::{Check, CheckSaml, SamlVerdict};
+use tessera_core::decide::login::validate::{CheckSaml, SamlVerdict};
 
 use super::check::{self, OPTIONS};
 use super::detail_schema::DetailSchema;
-use super::idempotency::reused_key;
+use super::idempotency::hide_refusal;
 use super::push_wait;
 use super::response::{login_failed, render_as};
 
@@ -40,15 +40,13 @@ pub(crate) const SAMLCHECK: Doc = Doc::new(
 );
 
 pub(crate) async fn samlcheck(mut call: Call) -> Result<Reply, Failure> {
-    let request =
-        CheckSaml(Check { idempotency_key: call.idempotency_key.clone(), ..check::read(&mut call) });
+    let request = CheckSaml(check::read(&mut call));
     match run(&call, request).await {
         Ok(result) => {
             let value = SamlCheckValue { auth: result.verdict.accepted(), attributes: result.attributes };
             Ok(render_as(&value, &result.verdict))
         }
-        Err(Failure::Refused { refusal, .. }) => Ok(reused_key(&refusal).unwrap_or_else(login_failed)),
-        Err(other) => Err(other),
+        Err(failure) => hide_refusal(failure, login_failed),
     }
 }
 

@@ -6,10 +6,10 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, USER};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
-use tessera_core::decide::login::validate::{Check, Verdict};
+use tessera_core::decide::login::validate::Verdict;
 
 use super::check::{self, OPTIONS};
-use super::idempotency::{self, CheckOutcome};
+use super::idempotency::{self, hide_refusal};
 use super::response::prompt;
 
 const ACCEPTED: &str = ":-)";
@@ -23,13 +23,12 @@ pub(crate) const SIMPLECHECK: Doc =
         .idempotent();
 
 pub(crate) async fn simplecheck(mut call: Call) -> Result<Reply, Failure> {
-    let mut request = Check { idempotency_key: call.idempotency_key.clone(), ..check::read(&mut call) };
+    let mut request = check::read(&mut call);
     request.source.is_text_only = true;
-    Ok(match idempotency::run(&call, request, identity).await? {
-        CheckOutcome::Verdict(verdict) => render(&verdict),
-        CheckOutcome::Refused => Reply::html(REJECTED).outcome(ReplyOutcome::Rejected),
-        CheckOutcome::Reply(reply) => reply,
-    })
+    match idempotency::run(&call, request, identity).await {
+        Ok(verdict) => Ok(render(&verdict)),
+        Err(failure) => hide_refusal(failure, || Reply::html(REJECTED).outcome(ReplyOutcome::Rejected)),
+    }
 }
 
 fn render(verdict: &Verdict) -> Reply {

@@ -8,10 +8,8 @@ use tessera_core::decide::login::validate::{Check, Verdict};
 
 use super::check::{self, OPTIONS};
 use super::detail_schema::DetailSchema;
+use super::idempotency::hide_refusal;
 use super::response::{login_failed, render_as};
-
-/// Only tokens of this type are considered.
-const TOKEN_TYPE: &str = "sms";
 
 pub(crate) const SMSPIN: Doc =
     Doc::new("Sends an OTP by SMS if the PIN is correct.", &[value_with_detail::<bool, DetailSchema>()])
@@ -21,7 +19,8 @@ pub(crate) const SMSPIN: Doc =
         .differs_from_linotp("The challenge is returned in `detail`, not in `id`.");
 
 pub(crate) async fn smspin(mut call: Call) -> Result<Reply, Failure> {
-    let request = Check { token_type: Some(TOKEN_TYPE.to_owned()), ..check::read(&mut call) };
+    let request =
+        Check { token_type: Some("sms".to_owned()), idempotency_key: None, ..check::read(&mut call) };
     match call.run(request).await {
         // `true` means that the message is on its way, not that the login succeeded.
         Ok(Verdict { challenge: Some(challenge), .. }) => {
@@ -31,7 +30,7 @@ pub(crate) async fn smspin(mut call: Call) -> Result<Reply, Failure> {
         Ok(verdict) if verdict.remote_challenge().is_some() => {
             Ok(render_as(&true, &verdict).outcome(ReplyOutcome::Ok))
         }
-        Ok(_) | Err(Failure::Refused { .. }) => Ok(login_failed()),
-        Err(other) => Err(other),
+        Ok(_) => Ok(login_failed()),
+        Err(failure) => hide_refusal(failure, login_failed),
     }
 }
