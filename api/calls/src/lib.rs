@@ -8,7 +8,7 @@
 //! 1. Describe a call of Tessera's own as an operation in `client/proto`, and write its handler in `tessera/`. The handler
 //!    takes the operation and returns its reply. Rules about tokens or policies belong to a request type in
 //!    `core/src/decide/`. Code that the web UI also needs goes to `api/ops`.
-//! 2. A call of another product's API reads its parameters itself, in a file named after the URL, such as
+//! 2. A call of another product's API reads its parameters itself, in a file that follows the URL, such as
 //!    `linotp/<controller>/<endpoint>.rs`. Describe it next to the handler; `api/http/src/endpoint_doc.rs` has the
 //!    vocabulary. A debug build panics when a handler reads a parameter that is not described.
 //! 3. Add a line with the required permission to the API's `routes.rs`, and its action to

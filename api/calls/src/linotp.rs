@@ -1,4 +1,4 @@
-//! LinOTP's API, with Tessera's extensions. File paths mirror URLs: `/admin/init` is in `admin/init.rs`.
+//! LinOTP's API, with Tessera's extensions. File paths follow URLs: `/admin/init` is in `admin/init.rs`.
 
 pub(crate) mod admin;
 mod api_v2;

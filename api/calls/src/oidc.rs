@@ -1,7 +1,6 @@
 //! The OpenID Connect endpoints that clients call. The pages for browsers are in `api/web`.
 
 mod discovery;
-mod jwks;
 mod protocol;
 mod token;
 mod userinfo;

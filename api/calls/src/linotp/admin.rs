@@ -1,22 +1,15 @@
 //! `/admin`: administrator sessions and token management.
 
 pub(crate) mod check_status;
-pub(crate) mod copy;
 pub(crate) mod find;
-pub(crate) mod getsession;
 pub(crate) mod init;
-pub(crate) mod invite;
 pub(crate) mod lifecycle;
 pub(crate) mod loadtokens;
 pub(crate) mod login;
-pub(crate) mod logout;
 pub(crate) mod losttoken;
 pub(crate) mod owner;
-pub(crate) mod resync;
 pub(crate) mod set;
-pub(crate) mod set_validity;
 pub(crate) mod show;
 pub(crate) mod testresolver;
 mod token_schema;
-pub(crate) mod unpair;
 pub(crate) mod userlist;

@@ -1,15 +1,22 @@
 //! `/api/v2`: read access to tokens, realms and resolvers.
 
-pub(crate) mod realms;
-pub(crate) mod resolvers;
 pub(crate) mod tokens;
 
+use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
-use tessera_api_http::endpoint_doc::{Number, OneOf, Param, optional};
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::LazyList;
-use tessera_core::decide::users::userlist::ListedUser;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{
+    Doc, Number, OneOf, PAGE, Param, optional, path_param, streamed, value,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid_param};
+use tessera_api_http::reply::{self, LazyList, Page, Reply};
+use tessera_api_ops::user_paging::{paginate, sort};
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::users::realm::GetRealms;
+use tessera_core::decide::users::resolver_users::{ListResolvers, ResolverUser, ResolverUsers};
+use tessera_core::decide::users::userlist::{ListedUser, UserList};
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::SearchTerm;
 use tessera_core::resolver::resolver_name::{parse_spec, type_name};
@@ -113,4 +120,152 @@ fn search_terms(params: &Params, reserved: &[&str]) -> Vec<SearchTerm> {
 /// Parses `page` (zero-based) and `pageSize` (0 means all).
 fn paging(params: &Params) -> Result<(u64, Option<u64>), Refusal> {
     Ok((params.number("page")?.unwrap_or(0), params.number("pageSize")?))
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct Realm {
+    name: String,
+    entry: String,
+    user_id_resolvers: Vec<String>,
+    default: bool,
+    admin: bool,
+}
+
+pub(crate) const LIST_REALMS: Doc = Doc::new("Lists realms.", &[value::<Vec<Realm>>()]);
+
+pub(crate) async fn list_realms(call: Call) -> Result<Reply, Failure> {
+    let realms = call.run(GetRealms { realm: None }).await?;
+    let response: Vec<Realm> = realms
+        .into_iter()
+        .map(|view| Realm {
+            name: view.name.to_string(),
+            entry: view.entry,
+            user_id_resolvers: view.resolvers.iter().map(ToString::to_string).collect(),
+            default: view.default,
+            admin: view.admin,
+        })
+        .collect();
+    Ok(reply::value(response))
+}
+
+pub(crate) const REALM_USERS: Doc = Doc::new("Searches for users in a realm.", &[streamed::<User>()])
+    .notes("`rp` without `page` returns the first page.")
+    .with_params(&[&[path_param("realm", "name of the realm")], PAGE])
+    .extra_params(ATTRIBUTE_FILTER_DOC)
+    .listing();
+
+/// Lists the realm's users as single-line JSON, like `admin/userlist`.
+pub(crate) async fn realm_users(call: Call) -> Result<Reply, Failure> {
+    let page = Page::read_or_first_page(&call.params)?;
+    let user = UserParams { realm: Some(call.path_param("realm").to_owned()), ..UserParams::default() };
+    let request = UserList { user, terms: search_terms(&call.params, &["page", "rp"]) };
+    let (found, list_realms) = call.run_list(request).await?;
+    Ok(page.render(found.users, User::new, list.into_permits(), found.warnings).not_found_unless(
+        found.is_realm_found,
+        "realm",
+        "realm",
+    ))
+}
+
+/// Parameters that are not search fields.
+const RESERVED_PARAMS: [&str; 4] = ["page", "pageSize", "sortBy", "sortOrder"];
+
+#[derive(Serialize, JsonSchema)]
+struct Resolver {
+    name: String,
+    #[serde(rename = "type")]
+    kind: &'static str,
+    spec: String,
+    /// `true` if the resolver is read-only, otherwise `null`.
+    readonly: Option<bool>,
+    admin: bool,
+    realms: Vec<String>,
+}
+
+pub(crate) const LIST_RESOLVERS: Doc = Doc::new("Lists resolvers.", &[value::<Vec<Resolver>>()]);
+
+pub(crate) async fn list_resolvers(call: Call) -> Result<Reply, Failure> {
+    let resolvers = call.run(ListResolvers).await?;
+    let response: Vec<Resolver> = resolvers
+        .into_iter()
+        .map(|(view, realms)| Resolver {
+            name: view.name,
+            kind: view.kind,
+            spec: view.spec.to_string(),
+            readonly: view.readonly.then_some(true),
+            admin: view.admin,
+            realms: realms.iter().map(ToString::to_string).collect(),
+        })
+        .collect();
+    Ok(reply::value(response))
+}
+
+const RESOLVER: Param = path_param("resolver", "name of the resolver");
+
+const NOT_FOUND: &[(u16, &str)] = &[(404, "The resolver or user was not found.")];
+
+pub(crate) const RESOLVER_USERS: Doc =
+    Doc::new("Searches for users in a resolver.", &[value::<Paged<User>>()])
+        .with_params(&[
+            &[RESOLVER],
+            PAGING,
+            &[optional("sortBy", OneOf(&USER_FIELDS), "field to sort by (default: `username`)")],
+        ])
+        .extra_params(ATTRIBUTE_FILTER_DOC)
+        .statuses(NOT_FOUND)
+        .listing()
+        .differs_from_linotp(
+            "An unknown resolver is 404, and an invalid parameter is an error with status 200. LinOTP \
+         returns 500 for both. `pageSize=0` returns all users.",
+        );
+
+/// Maps an unknown user or resolver to 404.
+fn map_not_found(failure: Failure) -> Failure {
+    let unknown = matches!(
+        &failure,
+        Failure::Refused { refusal: Refusal::UnknownUser(_) | Refusal::UnknownResolver(_), .. }
+    );
+    if unknown { failure.with_status(StatusCode::NOT_FOUND) } else { failure }
+}
+
+pub(crate) async fn resolver_users(call: Call) -> Result<Reply, Failure> {
+    let params = &call.params;
+    let (page, size) = paging(params)?;
+    let sort_by = params.get_owned("sortBy").unwrap_or_else(|| "username".to_owned());
+    let descending = params.equals("sortOrder", "desc");
+    if !USER_FIELDS.contains(&sort_by.as_str()) {
+        return Err(invalid_param("sortBy", "unknown user field").into());
+    }
+    let request = ResolverUsers {
+        resolver: call.path_param("resolver").to_owned(),
+        terms: search_terms(params, &RESERVED_PARAMS),
+    };
+    let (mut users, list) = call.run_list(request).await.map_err(map_not_found)?;
+    sort(&mut users, descending, |user| User::new(user).field(&sort_by).to_owned());
+    // Without a page size, return all users.
+    let total = u64::try_from(users.len()).unwrap_or(u64::MAX);
+    let size = size.filter(|size| *size > 0).unwrap_or(total);
+    let (is_long, users) = paginate(users, page.saturating_mul(size), size);
+    let found = Paged {
+        page,
+        page_size: size,
+        total_pages: total.div_ceil(size.max(1)),
+        total_records: total,
+        page_records: LazyList::with_permits(users.map(|user| User::new(&user)), list.into_permits()),
+    };
+    Ok(reply::list(is_long, found))
+}
+
+pub(crate) const RESOLVER_USER: Doc = Doc::new("Shows a user from a resolver.", &[value::<User>()])
+    .with_params(&[&[RESOLVER, path_param("user", "ID of the user in the resolver")]])
+    .statuses(NOT_FOUND)
+    .differs_from_linotp("An unknown resolver is 404.");
+
+pub(crate) async fn resolver_user(call: Call) -> Result<Reply, Failure> {
+    let request = ResolverUser {
+        resolver: call.path_param("resolver").to_owned(),
+        user_id: call.path_param("user").to_owned(),
+    };
+    Ok(reply::value(User::new(&call.run(request).await.map_err(map_not_found)?)))
 }

@@ -8,21 +8,14 @@ use tessera_core::decide::rights::Right;
 use tessera_core::policy::catalogue::{access, cluster};
 
 use super::admin::{
-    self, copy, find, getsession, init, invite, lifecycle, loadtokens, login, logout, losttoken, owner,
-    resync, set, set_validity, show, testresolver, unpair, userlist,
+    self, find, init, lifecycle, loadtokens, login, losttoken, owner, set, show, testresolver, userlist,
 };
-use super::api_v2::{realms, resolvers, tokens};
+use super::api_v2::{self, tokens};
 use super::audit::{auditlog, export, search};
-use super::gettoken::{getmultiotp, getotp};
-use super::manage::{self, context, users};
 use super::reporting::{self, list};
-use super::system::{config, policy, provider, realm, resolver, security_module, support};
-use super::tools::{import_users, migrate_resolver, set_password};
-use super::validate::{
-    check, check_s, check_status, check_t, check_yubikey, facets, ok_and_fail, passkey, phone, samlcheck,
-    simplecheck, smspin,
-};
-use super::{maintenance, monitoring, ttype, userservice};
+use super::system::{config, policy, provider, realm, resolver, support};
+use super::validate::{self, check, check_status, check_t, facets, passkey, phone};
+use super::{gettoken, maintenance, manage, monitoring, tools, ttype, userservice};
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     [
@@ -43,9 +36,9 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
 /// Adds the routes for administrator sessions, token management and user management.
 fn add_admin_routes(table: RouteTable) -> RouteTable {
     routes! { table;
-        Any "/admin/getsession", Open => getsession::{getsession, GETSESSION};
+        Any "/admin/getsession", Open => login::{getsession, GETSESSION};
         Post "/admin/login", Open => login::{login, LOGIN};
-        Any "/admin/logout", SESSION => logout::{logout, LOGOUT};
+        Any "/admin/logout", SESSION => login::{logout, LOGOUT};
         Post "/admin/init", ADMIN_CHECKED_IN_HANDLER => init::{init, INIT};
         Post "/admin/loadtokens", ADMIN_CHECKED_IN_HANDLER => loadtokens::{loadtokens, LOADTOKENS};
         Any "/admin/show", ADMIN_CHECKED_IN_HANDLER => show::{show, SHOW};
@@ -58,15 +51,15 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         Post "/admin/losttoken", ADMIN_CHECKED_IN_HANDLER => losttoken::{losttoken, LOSTTOKEN};
         Post "/admin/set", ADMIN_CHECKED_IN_HANDLER => set::{set, SET};
         Post "/admin/setPin", ADMIN_CHECKED_IN_HANDLER => set::{set_pin, SET_PIN};
-        Post "/admin/resync", ADMIN_CHECKED_IN_HANDLER => resync::{resync, RESYNC};
+        Post "/admin/resync", ADMIN_CHECKED_IN_HANDLER => lifecycle::{resync, RESYNC};
         Any "/admin/userlist", ADMIN_CHECKED_IN_HANDLER => userlist::{userlist, USERLIST};
         Post "/admin/testresolver", requires_action(&access::READ) => testresolver::{testresolver, TESTRESOLVER};
         Post "/tools/import_users", requires_action(&access::IMPORT_USERS)
-            => import_users::{import_users, IMPORT_USERS};
+            => tools::{import_users, IMPORT_USERS};
         Post "/tools/migrate_resolver", requires_action(&access::MIGRATE_RESOLVER)
-            => migrate_resolver::{migrate_resolver, MIGRATE_RESOLVER};
-        Any "/gettoken/getotp", ADMIN_CHECKED_IN_HANDLER => getotp::{getotp, GETOTP};
-        Any "/gettoken/getmultiotp", ADMIN_CHECKED_IN_HANDLER => getmultiotp::{getmultiotp, GETMULTIOTP};
+            => tools::{migrate_resolver, MIGRATE_RESOLVER};
+        Any "/gettoken/getotp", ADMIN_CHECKED_IN_HANDLER => gettoken::{getotp, GETOTP};
+        Any "/gettoken/getmultiotp", ADMIN_CHECKED_IN_HANDLER => gettoken::{getmultiotp, GETMULTIOTP};
     }
 }
 
@@ -74,13 +67,13 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
 fn add_login_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/validate/check", Open => check::{check, CHECK};
-        Any "/validate/check_s", Open => check_s::{check_s, CHECK_S};
+        Any "/validate/check_s", Open => check::{check_s, CHECK_S};
         Any "/validate/check_t", Open => check_t::{check_t, CHECK_T};
         Any "/validate/check_status", Open => check_status::{check_status, CHECK_STATUS};
-        Any "/validate/check_yubikey", Open => check_yubikey::{check_yubikey, CHECK_YUBIKEY};
-        Any "/validate/simplecheck", Open => simplecheck::{simplecheck, SIMPLECHECK};
-        Any "/validate/samlcheck", Open => samlcheck::{samlcheck, SAMLCHECK};
-        Any "/validate/smspin", Open => smspin::{smspin, SMSPIN};
+        Any "/validate/check_yubikey", Open => check::{check_yubikey, CHECK_YUBIKEY};
+        Any "/validate/simplecheck", Open => check::{simplecheck, SIMPLECHECK};
+        Any "/validate/samlcheck", Open => check::{samlcheck, SAMLCHECK};
+        Any "/validate/smspin", Open => check::{smspin, SMSPIN};
         Any "/validate/pair", Open => phone::{pair, PAIR};
         Any "/validate/accept_transaction", Open => phone::{accept, ACCEPT_TRANSACTION};
         Any "/validate/reject_transaction", Open => phone::{reject, REJECT};
@@ -90,24 +83,24 @@ fn add_login_routes(table: RouteTable) -> RouteTable {
         Get "/.well-known/webauthn", Open => passkey::{related_origins, RELATED_ORIGINS};
         Get "/u2f/valid_facets", Open => facets::{facets, FACETS};
         Get "/u2f/valid_facets/{realm}", Open => facets::{realm_facets, REALM_FACETS};
-        Any "/validate/ok", Open => ok_and_fail::{ok, OK};
-        Any "/validate/fail", Open => ok_and_fail::{fail, FAIL};
+        Any "/validate/ok", Open => validate::{ok, OK};
+        Any "/validate/fail", Open => validate::{fail, FAIL};
     }
 }
 
 /// Adds the routes for looking up tokens, copying between tokens and setting validity limits.
 fn add_token_utility_routes(table: RouteTable) -> RouteTable {
     routes! { table;
-        Post "/tools/setPassword", SESSION => set_password::{set_password, SET_PASSWORD};
-        Post "/admin/setValidity", ADMIN_CHECKED_IN_HANDLER => set_validity::{set_validity, SET_VALIDITY};
+        Post "/tools/setPassword", SESSION => tools::{set_password, SET_PASSWORD};
+        Post "/admin/setValidity", ADMIN_CHECKED_IN_HANDLER => set::{set_validity, SET_VALIDITY};
         Post "/admin/tokenrealm", ADMIN_CHECKED_IN_HANDLER => owner::{token_realm, TOKEN_REALM};
-        Post "/admin/unpair", ADMIN_CHECKED_IN_HANDLER => unpair::{unpair, UNPAIR};
+        Post "/admin/unpair", ADMIN_CHECKED_IN_HANDLER => lifecycle::{unpair, UNPAIR};
         Any "/admin/getTokenOwner", ADMIN_CHECKED_IN_HANDLER => owner::{get_token_owner, GET_TOKEN_OWNER};
         Any "/admin/checkstatus", ADMIN_CHECKED_IN_HANDLER => admin::check_status::{check_status, CHECK_STATUS};
         Post "/admin/verify", ADMIN_CHECKED_IN_HANDLER => init::{verify, VERIFY};
-        Post "/admin/invite", ADMIN_CHECKED_IN_HANDLER => invite::{invite, INVITE};
-        Post "/admin/copyTokenPin", ADMIN_CHECKED_IN_HANDLER => copy::{copy_token_pin, COPY_TOKEN_PIN};
-        Post "/admin/copyTokenUser", ADMIN_CHECKED_IN_HANDLER => copy::{copy_token_user, COPY_TOKEN_USER};
+        Post "/admin/invite", ADMIN_CHECKED_IN_HANDLER => init::{invite, INVITE};
+        Post "/admin/copyTokenPin", ADMIN_CHECKED_IN_HANDLER => owner::{copy_token_pin, COPY_TOKEN_PIN};
+        Post "/admin/copyTokenUser", ADMIN_CHECKED_IN_HANDLER => owner::{copy_token_user, COPY_TOKEN_USER};
         Any "/admin/check_serial", SESSION => find::{check_serial, CHECK_SERIAL};
         Any "/admin/getSerialByOtp", ADMIN_CHECKED_IN_HANDLER => find::{get_serial_by_otp, GET_SERIAL_BY_OTP};
         Any "/admin/totp_lookup", ADMIN_CHECKED_IN_HANDLER => find::{totp_lookup, TOTP_LOOKUP};
@@ -143,7 +136,7 @@ fn add_system_routes(table: RouteTable) -> RouteTable {
         Any "/system/getSupportInfo", SESSION => support::{get_support_info, GET_SUPPORT_INFO};
         Any "/system/isSupportValid", SESSION => support::{is_support_valid, IS_SUPPORT_VALID};
         Post "/system/setupSecurityModule", SESSION
-            => security_module::{setup_security_module, SETUP_SECURITY_MODULE};
+            => support::{setup_security_module, SETUP_SECURITY_MODULE};
     }
 }
 
@@ -166,20 +159,20 @@ fn add_api_v2_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Get "/api/v2/tokens/", ADMIN_CHECKED_IN_HANDLER => tokens::{list, LIST_TOKENS};
         Get "/api/v2/tokens/{serial}", ADMIN_CHECKED_IN_HANDLER => tokens::{get, GET};
-        Get "/api/v2/realms/", requires_action(&access::READ) => realms::{list, LIST};
-        Get "/api/v2/realms/{realm}/users", ADMIN_CHECKED_IN_HANDLER => realms::{users, USERS};
-        Get "/api/v2/resolvers/", requires_action(&access::READ) => resolvers::{list, LIST};
-        Get "/api/v2/resolvers/{resolver}/users", ADMIN_CHECKED_IN_HANDLER => resolvers::{users, USERS};
-        Get "/api/v2/resolvers/{resolver}/users/{user}", ADMIN_CHECKED_IN_HANDLER => resolvers::{user, USER};
+        Get "/api/v2/realms/", requires_action(&access::READ) => api_v2::{list_realms, LIST_REALMS};
+        Get "/api/v2/realms/{realm}/users", ADMIN_CHECKED_IN_HANDLER => api_v2::{realm_users, REALM_USERS};
+        Get "/api/v2/resolvers/", requires_action(&access::READ) => api_v2::{list_resolvers, LIST_RESOLVERS};
+        Get "/api/v2/resolvers/{resolver}/users", ADMIN_CHECKED_IN_HANDLER => api_v2::{resolver_users, RESOLVER_USERS};
+        Get "/api/v2/resolvers/{resolver}/users/{user}", ADMIN_CHECKED_IN_HANDLER => api_v2::{resolver_user, RESOLVER_USER};
     }
 }
 
 fn add_manage_routes(table: RouteTable) -> RouteTable {
     routes! { table;
-        Get "/manage/context", SESSION => context::{context, CONTEXT};
-        Any "/manage/tokenview_flexi", ADMIN_CHECKED_IN_HANDLER => manage::tokens::{token_view, TOKEN_VIEW};
-        Any "/manage/tokeninfo", ADMIN_CHECKED_IN_HANDLER => manage::tokens::{token_info, TOKEN_INFO};
-        Any "/manage/userview_flexi", ADMIN_CHECKED_IN_HANDLER => users::{user_view, USER_VIEW};
+        Get "/manage/context", SESSION => manage::{context, CONTEXT};
+        Any "/manage/tokenview_flexi", ADMIN_CHECKED_IN_HANDLER => manage::{token_view, TOKEN_VIEW};
+        Any "/manage/tokeninfo", ADMIN_CHECKED_IN_HANDLER => manage::{token_info, TOKEN_INFO};
+        Any "/manage/userview_flexi", ADMIN_CHECKED_IN_HANDLER => manage::{user_view, USER_VIEW};
     }
 }
 

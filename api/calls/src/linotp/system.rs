@@ -5,5 +5,4 @@ pub(crate) mod policy;
 pub(crate) mod provider;
 pub(crate) mod realm;
 pub(crate) mod resolver;
-pub(crate) mod security_module;
 pub(crate) mod support;

@@ -1,6 +1,5 @@
 //! `/userservice`: the API behind LinOTP's self-service application and custom portals.
 
-mod activity;
 mod change;
 mod context;
 mod enroll;

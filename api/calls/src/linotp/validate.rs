@@ -2,20 +2,30 @@
 //! reach a decision, it returns 503, which means that the outcome is unknown.
 
 pub(crate) mod check;
-pub(crate) mod check_s;
 pub(crate) mod check_status;
 pub(crate) mod check_t;
-pub(crate) mod check_yubikey;
 mod detail;
 mod detail_schema;
 pub(crate) mod facets;
-pub(crate) mod idempotency;
-pub(crate) mod login_source;
-pub(crate) mod ok_and_fail;
 pub(crate) mod passkey;
 pub(crate) mod phone;
-pub(crate) mod push_wait;
 pub(crate) mod response;
-pub(crate) mod samlcheck;
-pub(crate) mod simplecheck;
-pub(crate) mod smspin;
+pub(crate) mod steps;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply, ReplyOutcome};
+use tessera_core::decide::login::validate::FixedResult;
+
+pub(crate) const OK: Doc = Doc::new("Always returns true, for probes.", &[value::<bool>()]);
+
+pub(crate) async fn ok(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::login_result(call.run(FixedResult(true)).await?).outcome(ReplyOutcome::Ok))
+}
+
+pub(crate) const FAIL: Doc = Doc::new("Always returns false, for probes.", &[value::<bool>()]);
+
+pub(crate) async fn fail(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::login_result(call.run(FixedResult(false)).await?).outcome(ReplyOutcome::Rejected))
+}

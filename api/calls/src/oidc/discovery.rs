@@ -1,10 +1,12 @@
-//! `/.well-known/openid-configuration`.
+//! `/.well-known/openid-configuration` and `/oidc/jwks`: the provider's metadata and public keys.
 
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, JsonObject, bare_json};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
+use tessera_api_http::reply::{Members, Reply};
 use tessera_core::record::SigningAlgorithm;
 
 pub(crate) const DISCOVERY: Doc =
@@ -38,4 +40,19 @@ pub(crate) async fn discovery(call: Call) -> Result<Reply, Failure> {
         // Unlike the other optional features, this one defaults to true.
         "request_uri_parameter_supported": false,
     })))
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "JsonWebKeySet")]
+struct KeySet<K> {
+    /// JSON Web Keys, as in RFC 7517.
+    keys: Vec<K>,
+}
+
+pub(crate) const JWKS: Doc =
+    Doc::new("Lists the public keys that verify ID tokens.", &[bare_json::<KeySet<Members<String>>>()])
+        .notes("A node without a quorum lists the last keys that it knows of.");
+
+pub(crate) async fn jwks(call: Call) -> Result<Reply, Failure> {
+    Ok(Reply::bare_json(&KeySet { keys: call.shared.node.public_signing_keys().await? }))
 }

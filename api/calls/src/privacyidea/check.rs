@@ -22,10 +22,8 @@ use tessera_core::text::base64url;
 
 use super::plugin::Plugin;
 use super::{ENVELOPE, answer, check_reply, decode_params, normalize, relay, requested_type};
-use crate::linotp::validate::idempotency::reused_key;
-use crate::linotp::validate::login_source::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
-use crate::linotp::validate::push_wait;
+use crate::linotp::validate::steps::{self, CALLING_STATION_ID, reused_key, source};
 
 pub(super) const TOKEN_FILTER_PARAMS: &[Param] = &[
     optional("serial", Text, "restrict to this serial number"),
@@ -116,7 +114,7 @@ async fn run(
     };
     let first = decide(request, alternative).await?;
     let Ok(login) = &first else { return Ok(first) };
-    let Some(check) = push_wait::await_phone(call, &login.verdict).await? else { return Ok(first) };
+    let Some(check) = steps::await_phone(call, &login.verdict).await? else { return Ok(first) };
     decide(PrivacyideaCheck { credential: Credential::UserOrSerial(*check), supports_offline: false }, None)
         .await
 }

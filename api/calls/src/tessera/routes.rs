@@ -1,8 +1,8 @@
 //! The routes of Tessera's own API. An operation's path is beside its struct, in `tessera-proto`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint::Access::{self, Open};
-use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, requires_action, requires_action_local};
+use tessera_api_http::endpoint::Access::Open;
+use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, Access, requires_action, requires_action_local};
 use tessera_api_http::endpoint_doc::{Content, JsonObject, value, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::router::RouteTable;
@@ -13,7 +13,7 @@ use tessera_proto::{self as proto, Operation, Route};
 
 use super::admins::{self, api_keys, roles};
 use super::applications::{self, listing, signing_keys};
-use super::cluster::{backup, join_token, keys, remove, setup, snapshot, status, transfer_leader};
+use super::cluster::{backup, keys, members, setup};
 use super::migration::{self, users as migrated_users};
 use super::{
     audit, block, blocked_sources, config, consistency, doctor, group_list, impact, invitations, leavers,
@@ -136,15 +136,15 @@ fn migration(table: RouteTable) -> RouteTable {
 
 fn cluster(table: RouteTable) -> RouteTable {
     table
-        .operation(requires_action_local(&cluster::READ), status::status)
+        .operation(requires_action_local(&cluster::READ), members::status)
         .operation(WRITE, setup::token)
         .operation(Open, setup::info)
         .operation(Open, setup::redeem)
-        .operation(requires_action(&cluster::MEMBERS), join_token::token)
-        .operation(requires_action(&cluster::MEMBERS), remove::remove)
-        .operation(requires_action(&cluster::MEMBERS), remove::leave)
-        .operation(requires_action(&cluster::MEMBERS), transfer_leader::transfer)
-        .operation(requires_action(&cluster::MAINTENANCE), snapshot::snapshot)
+        .operation(requires_action(&cluster::MEMBERS), members::token)
+        .operation(requires_action(&cluster::MEMBERS), members::remove)
+        .operation(requires_action(&cluster::MEMBERS), members::leave)
+        .operation(requires_action(&cluster::MEMBERS), members::transfer)
+        .operation(requires_action(&cluster::MAINTENANCE), members::snapshot)
         .operation(requires_action(&cluster::MAINTENANCE), consistency::compare)
         .operation(requires_action(&cluster::BACKUP), confirm::<proto::ConfirmBackup>)
         .operation(requires_action(&cluster::READ), keys::status)

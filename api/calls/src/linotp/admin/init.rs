@@ -1,4 +1,4 @@
-//! `POST /admin/init`: enrollment.
+//! `/admin/init`, `verify` and `invite`: enrollment.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -11,11 +11,15 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, QR_WIDTH, QrFormat, Reply, image_tag, qr_reply, svg_uri};
 use tessera_api_ops::enroll_params::{detail_pairs, read};
+use tessera_core::audit::search::timestamp;
 use tessera_core::decide::enrollment::draft::EnrolledToken;
+use tessera_core::decide::enrollment::link::Invitation;
+use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::EnrollmentDetail;
+use tessera_proto as proto;
 
 /// The width of the seed's QR code, in pixels.
 const SEED_QR_CODE_WIDTH: u32 = 200;
@@ -274,6 +278,31 @@ fn seed_qr_image(text: &SecretText) -> QrImage {
         img: image_tag(bare, Some(SEED_QR_CODE_WIDTH), None),
         svg: svg_uri(bare),
     }
+}
+
+pub(crate) fn token_link(Invitation { serial, link, expires_at, sent_to }: &Invitation) -> proto::TokenLink {
+    proto::TokenLink {
+        serial: serial.to_string(),
+        link: link.expose().into(),
+        expires: timestamp(*expires_at),
+        sent_to: sent_to.as_deref().map(str::to_owned),
+    }
+}
+
+pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-time link to set it up.", &[value::<proto::TokenLink>()])
+    .notes("Requires permission to enroll this token type and, except for administrators, the `selfservice.url` setting. Revokes the user's previous link. Tessera extension.")
+    .with_params(&[
+        USER,
+        &[
+            optional("type", OneOf(&["totp", "hmac", "fido2", "push", "qr"]), "token type (default: `totp`)"),
+            optional("send", Flag, "whether to send the link by email (default: true)"),
+        ],
+    ])
+    .extra_params("same parameters as `/admin/init`; serial and seed are always generated");
+
+pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
+    let request = Invite { token: read(&mut call)?, send_email: call.params.flag("send")?.unwrap_or(true) };
+    Ok(reply::value(token_link(&call.run(request).await?)))
 }
 
 #[cfg(test)]

@@ -1,14 +1,22 @@
-//! Token lifecycle: `remove`, `enable`, `disable`, `assign`, `unassign`, `reset`.
+//! Token lifecycle: `remove`, `enable`, `disable`, `assign`, `unassign`, `reset`, `resync`, `unpair`.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    Content, Doc, List, ONE_SERIAL, Param, SERIAL, Secret, USER, optional, required, value, value_with_detail,
+    Content, Doc, List, ONE_SERIAL, Param, SERIAL, Secret, Text, USER, optional, required, value,
+    value_with_detail,
 };
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply};
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply, status_false_reply};
 use tessera_api_ops::undo::{OPERATION, join_operation};
 use tessera_core::decide::rights::token_selection::{ChangeCount, UnmatchedSelector, UserChange};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
+use tessera_core::decide::tokens::resync::Resync;
+use tessera_core::decide::tokens::unpair::Unpair;
+use tessera_core::decision::Refusal;
+use tessera_core::record::Key;
+use tessera_core::secret::SecretText;
+use tessera_core::state::StateRead as _;
 
 /// Replies with the number of affected tokens. If there are none, the reply explains why.
 fn count_reply(count: ChangeCount) -> Reply {
@@ -98,4 +106,50 @@ pub(crate) const RESET: Doc =
 pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
     let counts = call.run_on_selected_tokens(|selection| Reset { selection }).await?;
     Ok(count_reply(ChangeCount::sum(counts)))
+}
+
+pub(crate) const RESYNC: Doc = Doc::new("Resyncs tokens using two consecutive OTPs.", &[value::<bool>()])
+    .with_params(&[
+        SERIAL,
+        USER,
+        &[
+            required("otp1", Secret, "first OTP"),
+            required("otp2", Secret, "the next OTP"),
+            optional("challenge1", Text, "the challenge for `otp1`"),
+            optional("challenge2", Text, "the challenge for `otp2`"),
+        ],
+    ])
+    .notes(
+        "An OCRA2 token also needs `challenge1` and `challenge2`, or two challenges that were issued \
+         before.",
+    );
+
+pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
+    let otp1 = otp(&mut call.params, "otp1")?;
+    let otp2 = otp(&mut call.params, "otp2")?;
+    let challenges = call.params.get_owned("challenge1").zip(call.params.get_owned("challenge2"));
+    let request = Resync { selection: call.selection(), otp1, otp2, challenges };
+    let serial =
+        call.params.text("serial").filter(|serial| !serial.is_empty() && !request.selection.has_wildcard());
+    let is_synced = call.run(request).await?;
+    let exists = |serial: &str| call.shared.node.store().view().record(&Key::Token(serial.into())).is_some();
+    Ok(reply::value_or_not_found(is_synced, is_synced || serial.is_none_or(exists), "token", "serial"))
+}
+
+fn otp(params: &mut Params, name: &'static str) -> Result<SecretText, Refusal> {
+    params.take_secret(name).ok_or(Refusal::MissingParameter(name))
+}
+
+pub(crate) const UNPAIR: Doc =
+    Doc::new("Unpairs a token from its app.", &[value::<bool>(), Content::FalseStatus])
+        .with_params(&[SERIAL, USER])
+        .differs_from_linotp("The next phone needs a new pairing URL from `/admin/init`.");
+
+/// Unpairs a token. LinOTP's envelope does not say why a request was rejected.
+pub(crate) async fn unpair(call: Call) -> Result<Reply, Failure> {
+    match call.run(Unpair { selection: call.selection() }).await {
+        Err(Failure::Refused { refusal, .. }) => Ok(status_false_reply().with_error(&refusal)),
+        Err(failure @ (Failure::Unaudited(_) | Failure::Status { .. } | Failure::Run(_))) => Err(failure),
+        Ok(()) => Ok(reply::value(true)),
+    }
 }

@@ -1,9 +1,12 @@
-//! `POST /admin/login`.
+//! `/admin/login`, `getsession` and `logout`: administrators' sessions.
 
+use data_encoding::BASE64;
 use http::StatusCode;
+use http::header::{AUTHORIZATION, HeaderMap, HeaderValue, WWW_AUTHENTICATE};
 use schemars::JsonSchema;
 use serde::Serialize;
-use tessera_api_http::auth::session;
+use tessera_api_http::auth::cookie;
+use tessera_api_http::auth::session::{self, Session};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Secret, Text, optional, required, value_with_detail};
 use tessera_api_http::error::Failure;
@@ -12,9 +15,11 @@ use tessera_core::decide::admins::mfa::{FirstFactor, SecondFactor, SecondFactorR
 use tessera_core::decide::admins::session::{
     AdminLogin, AdminLoginResult, AuthenticatedAdmin, ExplainedAdminLogin,
 };
+use tessera_core::decide::admins::stored_session::EndSession;
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_core::secret::SecretText;
+use zeroize::Zeroizing;
 
 pub(crate) const LOGIN: Doc = Doc::new(
     "Starts an administrator session.",
@@ -102,7 +107,7 @@ pub(crate) struct Rejection {
     pub(crate) message: &'static str,
     /// A stable reason code: `bad_credentials`, `otp_required`, `token_required` or `basic_auth_required`. This field
     /// is a Tessera extension.
-    pub(super) reason: &'static str,
+    reason: &'static str,
 }
 
 const BAD_CREDENTIALS: Rejection =
@@ -115,7 +120,7 @@ const NEEDS_TOKEN: Rejection = Rejection {
 const NEEDS_OTP: Rejection =
     Rejection { message: "The OTP of your token is needed, too: parameter otp", reason: "otp_required" };
 
-pub(super) fn login_rejected(rejection: Rejection) -> Reply {
+fn login_rejected(rejection: Rejection) -> Reply {
     let kind =
         if rejection == NEEDS_OTP { ErrorKind::SecondFactorRequired } else { ErrorKind::Unauthenticated };
     reply::success(false, 1, Some(rejection))
@@ -124,11 +129,7 @@ pub(super) fn login_rejected(rejection: Rejection) -> Reply {
         .outcome(ReplyOutcome::Rejected)
 }
 
-pub(super) async fn start_session(
-    call: &Call,
-    admin: &AuthenticatedAdmin,
-    is_legacy: bool,
-) -> Result<Reply, Failure> {
+async fn start_session(call: &Call, admin: &AuthenticatedAdmin, is_legacy: bool) -> Result<Reply, Failure> {
     let detail = Message::new(format!("Login successful for {}", admin.administrator.login));
     let reply = reply::success(true, 1, Some(detail));
     let claims = session::claims_of(&call.shared.node, admin)?;
@@ -137,4 +138,63 @@ pub(super) async fn start_session(
         false => reply,
     })
     .await
+}
+
+pub(crate) const GETSESSION: Doc = Doc::new(
+    "Starts an administrator session using HTTP Basic authentication.",
+    &[value_with_detail::<bool, Rejection>(), value_with_detail::<bool, Message>()],
+)
+.notes(
+    "Sets the same cookies as `/admin/login`, plus `admin_session`, which later calls must pass as \
+     `session`. A 401 has a `detail.reason`: `bad_credentials`, `otp_required` or \
+     `basic_auth_required`.",
+)
+.statuses(&[(401, "The username or password is missing or wrong, or the account requires a second factor.")])
+.differs_from_linotp(
+    "This endpoint works as it did before LinOTP 3.2, but only with Basic authentication. Enable it \
+     with `getsession` in `http.compatibility`.",
+);
+
+/// Serves `linotpadm.py` and scripts that predate LinOTP 3.2. Digest authentication would require storing every password
+/// as a plain MD5 hash.
+pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
+    let call = call.audited_as("admin/login");
+    let credentials = basic_credentials(&call.headers).unwrap_or_default();
+    let admin = match str::from_utf8(&credentials).ok().and_then(|text| text.split_once(':')) {
+        Some((login, password)) => sign_in(&call, login, (password.into(), None), None).await?,
+        None => Err(Rejection {
+            message: "HTTP Basic authentication is required: linotpadm.py --authtype=Basic",
+            reason: "basic_auth_required",
+        }),
+    };
+    let challenge = HeaderValue::from_static("Basic realm=\"LinOTP2 admin area\"");
+    Ok(match admin {
+        Ok(admin) => start_session(&call, &admin, true).await?,
+        Err(rejection) => login_rejected(rejection).header(WWW_AUTHENTICATE, challenge),
+    })
+}
+
+fn basic_credentials(headers: &HeaderMap) -> Option<Zeroizing<Vec<u8>>> {
+    let (scheme, encoded) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    BASE64
+        .decode(encoded.trim().as_bytes())
+        .ok()
+        .filter(|_| scheme.eq_ignore_ascii_case("basic"))
+        .map(Zeroizing::new)
+}
+
+pub(crate) const LOGOUT: Doc =
+    Doc::new("Ends the session on all nodes.", &[value_with_detail::<bool, Message>()])
+        .differs_from_linotp("Renewed copies of the session cookie become invalid too.");
+
+pub(crate) async fn logout(mut call: Call) -> Result<Reply, Failure> {
+    // A browser sends the cookie along when another site links here.
+    if call.headers.get("sec-fetch-site").is_some_and(|site| site == "cross-site") {
+        return Err(Refusal::Denied("another site cannot end the session".into()).into());
+    }
+    let reply = reply::success(true, 1, Some(Message::new("Logout successful")));
+    // An API key has no session.
+    let Some(Session { claims, names, .. }) = call.session.take() else { return Ok(reply) };
+    call.run(EndSession(claims.jti)).await?;
+    Ok(cookie::clear(reply, &names))
 }

@@ -1,16 +1,21 @@
-//! `POST /admin/set` and `/admin/setPin`. Parameter names are case-insensitive.
+//! `/admin/set`, `setPin` and `setValidity`. Parameter names are case-insensitive.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    Doc, Number, ONE_SERIAL, OneOf, Param, SERIAL, Secret, Text, USER, optional, value,
+    Doc, List, Number, ONE_SERIAL, OneOf, Param, SERIAL, Secret, Text, USER, optional, required, value,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::tokens::lifecycle::SetPin;
 use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
+use tessera_core::decide::tokens::set_validity::SetValidity;
 use tessera_core::decision::Refusal;
+use tessera_core::record::Key;
+use tessera_core::state::StateRead as _;
 use tessera_core::token::init::CardPins;
+
+use crate::linotp::system::config::param_map;
 
 pub(crate) const SET: Doc = Doc::new("Changes token properties.", &[value::<Members<u64>>()])
     .notes("Parameter names are case-insensitive. Returns the number of changed tokens per property.")
@@ -88,6 +93,34 @@ pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
     call.run(request).await.map_err(Failure::with_zero_id)?;
     let set = pins_set.into_iter().filter(|(_, is_given)| *is_given).map(|(name, _)| (name.to_owned(), 1));
     Ok(reply::value(Members(set.collect())))
+}
+
+pub(crate) const SET_VALIDITY: Doc =
+    Doc::new("Limits when and how often tokens can be used.", &[value::<Vec<String>>()])
+        .notes("Names are case-insensitive. `unlimited` removes a limit; unknown serial numbers are skipped.")
+        .with_params(&[&[
+            required("tokens", List, "serial numbers"),
+            optional("countAuthMax", Text, "maximum number of logins"),
+            optional("countAuthSuccessMax", Text, "maximum number of successful logins"),
+            optional("validityPeriodStart", Text, "start of the validity period, as a Unix timestamp"),
+            optional("validityPeriodEnd", Text, "end of the validity period, as a Unix timestamp"),
+        ]])
+        .differs_from_linotp(
+            "Requires the `set` permission. `tokens` as a plain string is one serial number. Dates after \
+             2068 are rejected, because they would be read as the previous century.",
+        );
+
+/// Replies with the serials from the request. Error replies use `id` 0.
+pub(crate) async fn set_validity(mut call: Call) -> Result<Reply, Failure> {
+    call.params = std::mem::take(&mut call.params).lowercased();
+    let serials = call.params.list("tokens");
+    let parameters = param_map(&call.params);
+    call.run(SetValidity { serials: serials.clone(), parameters }).await.map_err(Failure::with_zero_id)?;
+    let state = call.shared.node.store().view();
+    let unknown = serials.iter().filter(|serial| state.record(&Key::Token(serial.as_str().into())).is_none());
+    let warnings: Vec<String> = unknown.map(|serial| format!("no token with serial {serial}")).collect();
+    let is_found = warnings.len() < serials.len();
+    Ok(reply::value(serials).with_warnings(warnings).not_found_unless(is_found, "token", "tokens"))
 }
 
 #[cfg(test)]

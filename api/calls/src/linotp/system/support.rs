@@ -1,4 +1,4 @@
-//! The subscription: `getSupportInfo`, `isSupportValid`, `setSupport`.
+//! The subscription (`getSupportInfo`, `isSupportValid`, `setSupport`) and the node's keys (`setupSecurityModule`).
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -7,9 +7,11 @@ use tessera_api_http::endpoint_doc::{
     Content, Doc, OneOf, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply, xml_failure, xml_success};
+use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, xml_failure, xml_success};
 use tessera_api_ops::license_upload::read_license;
+use tessera_core::decide::cluster::security_module::{MODULE_NAME, SetupSecurityModule};
 use tessera_core::decide::system::subscription::{GetSupportInfo, IsSupportValid, SetSupport};
+use tessera_node::keys::key_wrap::WrapMethod;
 
 pub(crate) const GET_SUPPORT_INFO: Doc =
     Doc::new("Returns the contents of the subscription file.", &[value::<Members<String>>()]);
@@ -56,4 +58,43 @@ pub(crate) async fn set_support(call: Call) -> Result<Reply, Failure> {
         Err(Failure::Refused { refusal, .. }) if as_xml => Ok(xml_failure(&refusal)),
         Err(other) => Err(other),
     }
+}
+
+const MODULES: &[&str] = &[MODULE_NAME, WrapMethod::Pkcs11.name(), WrapMethod::Command.name()];
+
+#[derive(Serialize, JsonSchema)]
+struct SecurityModule {
+    #[serde(rename = "setupSecurityModule")]
+    state: ModuleState,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(rename = "SecurityModuleState")]
+struct ModuleState {
+    active_security_module: &'static str,
+    connected: bool,
+    /// Present only if an unlock was requested.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    result: Option<bool>,
+}
+
+pub(crate) const SETUP_SECURITY_MODULE: Doc =
+    Doc::new("Checks whether secrets can be decrypted.", &[value::<SecurityModule>()])
+        .with_params(&[&[optional("hsm_id", OneOf(MODULES), "the module to unlock")]])
+        .notes("Does not contact the HSM.")
+        .differs_from_linotp(
+            "The module is `default`, `pkcs11` or `command`. A running node is always unlocked, so \
+             `password` is ignored.",
+        );
+
+pub(crate) async fn setup_security_module(mut call: Call) -> Result<Reply, Failure> {
+    call.params = std::mem::take(&mut call.params).lowercased();
+    let module = call.params.get_owned("hsm_id");
+    let is_unlock = module.is_some();
+    let active = call.shared.node.key_wrap_method().map_or(MODULE_NAME, WrapMethod::name);
+    let connected = call.run(SetupSecurityModule { module, active }).await?;
+    let state =
+        ModuleState { active_security_module: active, connected, result: is_unlock.then_some(connected) };
+    Ok(reply::success(SecurityModule { state }, 1, NO_DETAIL))
 }

@@ -4,7 +4,7 @@ use tessera_api_http::endpoint::Access::{Open, User};
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 
-use super::{activity, change, context, enroll, login, verify};
+use super::{change, context, enroll, login, verify};
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     routes! { table;
@@ -15,7 +15,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Any "/userservice/context", User => context::{context, CONTEXT};
         Any "/userservice/userinfo", User => context::{userinfo, USERINFO};
         Any "/userservice/usertokenlist", User => context::{tokens, TOKENS};
-        Any "/userservice/history", User => activity::{activity, ACTIVITY};
+        Any "/userservice/history", User => context::{activity, ACTIVITY};
         Any "/userservice/getSerialByOtp", User => change::{find, FIND_TOKEN_BY_OTP};
         Post "/userservice/assign", User => change::{assign, ASSIGN};
         Post "/userservice/unassign", User => change::{unassign, UNASSIGN};

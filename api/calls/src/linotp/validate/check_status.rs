@@ -16,8 +16,8 @@ use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
 
 use super::detail::{fields, merge_fields};
 use super::detail_schema::DetailSchema;
-use super::idempotency::hide_refusal;
 use super::response::login_failed;
+use super::steps::hide_refusal;
 
 #[derive(JsonSchema)]
 #[schemars(extend("required" = []))]

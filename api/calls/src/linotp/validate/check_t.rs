@@ -15,9 +15,8 @@ use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerd
 use super::check::options;
 use super::detail::{Member, fields, merge_fields, verdict_fields};
 use super::detail_schema::DetailSchema;
-use super::idempotency::hide_refusal;
-use super::login_source::{CALLING_STATION_ID, source};
 use super::response::{QrOptions, login_failed, render};
+use super::steps::{CALLING_STATION_ID, hide_refusal, source};
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "TransactionCheck")]

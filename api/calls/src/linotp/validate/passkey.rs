@@ -17,8 +17,8 @@ use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
 use super::detail::{fields, from_verdict, merge_fields};
-use super::idempotency::hide_refusal;
 use super::response::login_failed;
+use super::steps::hide_refusal;
 
 /// The prompt shown to the user.
 const MESSAGE: &str = "Please log in with your passkey";

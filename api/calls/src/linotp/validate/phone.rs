@@ -6,8 +6,8 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, status_false_reply};
 use tessera_core::decide::login::phone_app::{LinotpPushResponse, Pair};
 
-use super::idempotency::hide_refusal;
 use super::response::login_failed;
+use super::steps::hide_refusal;
 
 pub(crate) const PAIR: Doc =
     Doc::new("Pairs a token with the calling app.", &[value::<bool>(), Content::FalseStatus])

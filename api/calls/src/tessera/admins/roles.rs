@@ -10,7 +10,8 @@ use tessera_core::decide::admins::roles::{
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 use tessera_proto as proto;
 
-use crate::linotp::admin::invite::token_link;
+use crate::linotp::admin::init::token_link;
+
 fn assignment(entry: RoleEntry) -> proto::RoleAssignment {
     let mut holder = RoleHolder::from(&entry.holder);
     let (holder_status, renamed_to) = match entry.status {

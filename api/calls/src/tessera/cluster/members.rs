@@ -1,9 +1,11 @@
-//! `GET /cluster/status`: the status that each member reports. Works without quorum.
+//! The members of the cluster: their status, joining and leaving, leadership and snapshots.
 
 use data_encoding::HEXLOWER;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
+use tessera_api_ops::cluster::{leave_cluster, leave_cluster_on_stop, remove_node, transfer_leadership};
 use tessera_api_ops::doctor::warning_line;
+use tessera_core::decide::cluster::node_registry::{AuditClusterCommand, InviteNode};
 use tessera_core::decide::cluster::setup_issuers::keys_without_node;
 use tessera_node::MembershipState;
 use tessera_proto as proto;
@@ -68,4 +70,58 @@ pub(crate) async fn status(call: Call, _: proto::GetClusterStatus) -> Result<pro
         invited: members.invited_nodes,
         warnings,
     })
+}
+
+pub(crate) async fn token(call: Call, request: proto::IssueJoinToken) -> Result<proto::JoinToken, Failure> {
+    let proto::IssueJoinToken { replaces, lifetime } = request;
+    let invitation = call.run(InviteNode { replaces, lifetime_seconds: lifetime }).await?;
+    Ok(proto::JoinToken {
+        node: invitation.node,
+        token: invitation.token,
+        expires: invitation.expires_at.seconds(),
+        replaces,
+    })
+}
+
+/// Removes a member, unless the reachable nodes would then lose quorum. A leader transfers leadership first.
+pub(crate) async fn remove(call: Call, request: proto::RemoveNode) -> Result<proto::NodeRemoval, Failure> {
+    Ok(proto::NodeRemoval { node: request.node, begun: remove_node(&call, request.node).await? })
+}
+
+/// Drains this node's clients, then removes and stops the node.
+pub(crate) async fn leave(call: Call, request: proto::LeaveCluster) -> Result<proto::NodeRemoval, Failure> {
+    let node = call.shared.node.config().node.id;
+    if request.on_stop {
+        leave_cluster_on_stop(&call).await?;
+    } else {
+        leave_cluster(&call).await?;
+    }
+    Ok(proto::NodeRemoval { node, begun: !request.on_stop })
+}
+
+pub(crate) async fn transfer(
+    call: Call,
+    request: proto::TransferLeadership,
+) -> Result<proto::LeaderTransfer, Failure> {
+    let elapsed = transfer_leadership(&call, request.node).await?;
+    let milliseconds = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
+    Ok(proto::LeaderTransfer { leader: request.node, milliseconds })
+}
+
+pub(crate) async fn snapshot(
+    call: Call,
+    request: proto::TakeSnapshot,
+) -> Result<Vec<proto::SnapshotBegun>, Failure> {
+    let store = call.shared.node.store();
+    let nodes: Vec<u64> = match request.node {
+        Some(node) => vec![node],
+        None => store.status().members.into_keys().collect(),
+    };
+    call.run(AuditClusterCommand { description: "snapshot ordered".to_owned() }).await?;
+    let mut started = Vec::with_capacity(nodes.len());
+    for node in nodes {
+        let problem = store.trigger_snapshot_on(node).await.err().map(|error| error.to_string());
+        started.push(proto::SnapshotBegun { node, problem });
+    }
+    Ok(started)
 }
