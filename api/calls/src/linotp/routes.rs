@@ -1,7 +1,7 @@
 //! The routes of the LinOTP API.
 
 use tessera_api_http::endpoint::Access::{AdminWithoutQuorum, Open};
-use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, SESSION, requires_action};
+use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, Access, SESSION, requires_action};
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 use tessera_core::decide::rights::Right;
@@ -17,24 +17,16 @@ use super::system::{config, policy, provider, realm, resolver, support};
 use super::validate::{self, check, check_status, check_t, facets, passkey, phone};
 use super::{gettoken, maintenance, manage, monitoring, tools, ttype, userservice};
 
+const READ: Access = requires_action(&access::READ);
+const WRITE: Access = requires_action(&access::WRITE);
+
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
-    [
-        add_admin_routes,
-        add_token_utility_routes,
-        add_login_routes,
-        add_system_routes,
-        add_policy_routes,
-        add_api_v2_routes,
-        add_manage_routes,
-        add_monitoring_routes,
-        userservice::routes::routes,
-    ]
-    .into_iter()
-    .fold(table, |table, add| add(table))
+    let parts = [administration, logins, configuration, lists, userservice::routes::routes];
+    parts.into_iter().fold(table, |table, add| add(table))
 }
 
-/// Adds the routes for administrator sessions, token management and user management.
-fn add_admin_routes(table: RouteTable) -> RouteTable {
+/// Administrators' sessions, tokens and users.
+fn administration(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/admin/getsession", Open => login::{getsession, GETSESSION};
         Post "/admin/login", Open => login::{login, LOGIN};
@@ -53,18 +45,30 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         Post "/admin/setPin", ADMIN_CHECKED_IN_HANDLER => set::{set_pin, SET_PIN};
         Post "/admin/resync", ADMIN_CHECKED_IN_HANDLER => lifecycle::{resync, RESYNC};
         Any "/admin/userlist", ADMIN_CHECKED_IN_HANDLER => userlist::{userlist, USERLIST};
-        Post "/admin/testresolver", requires_action(&access::READ) => testresolver::{testresolver, TESTRESOLVER};
-        Post "/tools/import_users", requires_action(&access::IMPORT_USERS)
-            => tools::{import_users, IMPORT_USERS};
+        Post "/admin/testresolver", READ => testresolver::{testresolver, TESTRESOLVER};
+        Post "/tools/import_users", requires_action(&access::IMPORT_USERS) => tools::{import_users, IMPORT_USERS};
         Post "/tools/migrate_resolver", requires_action(&access::MIGRATE_RESOLVER)
             => tools::{migrate_resolver, MIGRATE_RESOLVER};
         Any "/gettoken/getotp", ADMIN_CHECKED_IN_HANDLER => gettoken::{getotp, GETOTP};
         Any "/gettoken/getmultiotp", ADMIN_CHECKED_IN_HANDLER => gettoken::{getmultiotp, GETMULTIOTP};
+        Post "/tools/setPassword", SESSION => tools::{set_password, SET_PASSWORD};
+        Post "/admin/setValidity", ADMIN_CHECKED_IN_HANDLER => set::{set_validity, SET_VALIDITY};
+        Post "/admin/tokenrealm", ADMIN_CHECKED_IN_HANDLER => owner::{token_realm, TOKEN_REALM};
+        Post "/admin/unpair", ADMIN_CHECKED_IN_HANDLER => lifecycle::{unpair, UNPAIR};
+        Any "/admin/getTokenOwner", ADMIN_CHECKED_IN_HANDLER => owner::{get_token_owner, GET_TOKEN_OWNER};
+        Any "/admin/checkstatus", ADMIN_CHECKED_IN_HANDLER => admin::check_status::{check_status, CHECK_STATUS};
+        Post "/admin/verify", ADMIN_CHECKED_IN_HANDLER => init::{verify, VERIFY};
+        Post "/admin/invite", ADMIN_CHECKED_IN_HANDLER => init::{invite, INVITE};
+        Post "/admin/copyTokenPin", ADMIN_CHECKED_IN_HANDLER => owner::{copy_token_pin, COPY_TOKEN_PIN};
+        Post "/admin/copyTokenUser", ADMIN_CHECKED_IN_HANDLER => owner::{copy_token_user, COPY_TOKEN_USER};
+        Any "/admin/check_serial", SESSION => find::{check_serial, CHECK_SERIAL};
+        Any "/admin/getSerialByOtp", ADMIN_CHECKED_IN_HANDLER => find::{get_serial_by_otp, GET_SERIAL_BY_OTP};
+        Any "/admin/totp_lookup", ADMIN_CHECKED_IN_HANDLER => find::{totp_lookup, TOTP_LOOKUP};
     }
 }
 
-/// Adds the routes for user authentication and callbacks from phone apps.
-fn add_login_routes(table: RouteTable) -> RouteTable {
+/// Logins, and the calls of phone apps.
+fn logins(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/validate/check", Open => check::{check, CHECK};
         Any "/validate/check_s", Open => check::{check_s, CHECK_S};
@@ -88,97 +92,61 @@ fn add_login_routes(table: RouteTable) -> RouteTable {
     }
 }
 
-/// Adds the routes for looking up tokens, copying between tokens and setting validity limits.
-fn add_token_utility_routes(table: RouteTable) -> RouteTable {
+/// Everything below `/system` that configures the cluster.
+fn configuration(table: RouteTable) -> RouteTable {
     routes! { table;
-        Post "/tools/setPassword", SESSION => tools::{set_password, SET_PASSWORD};
-        Post "/admin/setValidity", ADMIN_CHECKED_IN_HANDLER => set::{set_validity, SET_VALIDITY};
-        Post "/admin/tokenrealm", ADMIN_CHECKED_IN_HANDLER => owner::{token_realm, TOKEN_REALM};
-        Post "/admin/unpair", ADMIN_CHECKED_IN_HANDLER => lifecycle::{unpair, UNPAIR};
-        Any "/admin/getTokenOwner", ADMIN_CHECKED_IN_HANDLER => owner::{get_token_owner, GET_TOKEN_OWNER};
-        Any "/admin/checkstatus", ADMIN_CHECKED_IN_HANDLER => admin::check_status::{check_status, CHECK_STATUS};
-        Post "/admin/verify", ADMIN_CHECKED_IN_HANDLER => init::{verify, VERIFY};
-        Post "/admin/invite", ADMIN_CHECKED_IN_HANDLER => init::{invite, INVITE};
-        Post "/admin/copyTokenPin", ADMIN_CHECKED_IN_HANDLER => owner::{copy_token_pin, COPY_TOKEN_PIN};
-        Post "/admin/copyTokenUser", ADMIN_CHECKED_IN_HANDLER => owner::{copy_token_user, COPY_TOKEN_USER};
-        Any "/admin/check_serial", SESSION => find::{check_serial, CHECK_SERIAL};
-        Any "/admin/getSerialByOtp", ADMIN_CHECKED_IN_HANDLER => find::{get_serial_by_otp, GET_SERIAL_BY_OTP};
-        Any "/admin/totp_lookup", ADMIN_CHECKED_IN_HANDLER => find::{totp_lookup, TOTP_LOOKUP};
-    }
-}
-
-fn add_system_routes(table: RouteTable) -> RouteTable {
-    routes! { table;
-        Post "/system/setResolver", requires_action(&access::WRITE) => resolver::{set_resolver, SET_RESOLVER};
-        Any "/system/getResolvers", requires_action(&access::READ) => resolver::{get_resolvers, GET_RESOLVERS};
-        Any "/system/getResolver", requires_action(&access::READ) => resolver::{get_resolver, GET_RESOLVER};
-        Post "/system/delResolver", requires_action(&access::WRITE) => resolver::{del_resolver, DEL_RESOLVER};
-        Post "/system/setRealm", requires_action(&access::WRITE) => realm::{set_realm, SET_REALM};
-        Any "/system/getRealms", requires_action(&access::READ) => realm::{get_realms, GET_REALMS};
-        Post "/system/delRealm", requires_action(&access::WRITE) => realm::{del_realm, DEL_REALM};
-        Post "/system/changeRealmAliases", requires_action(&access::WRITE) => realm::{change_aliases, CHANGE_ALIASES};
-        Post "/system/setDefaultRealm", requires_action(&access::WRITE)
-            => realm::{set_default_realm, SET_DEFAULT_REALM};
-        Any "/system/getDefaultRealm", requires_action(&access::READ) => realm::{get_default_realm, GET_DEFAULT_REALM};
-        Post "/system/setConfig", requires_action(&access::WRITE) => config::{set_config, SET_CONFIG};
-        Post "/system/setDefault", requires_action(&access::WRITE) => config::{set_default, SET_DEFAULT};
-        Any "/system/getConfig", requires_action(&access::READ) => config::{get_config, GET_CONFIG};
-        Post "/system/delConfig", requires_action(&access::WRITE) => config::{del_config, DEL_CONFIG};
-        Post "/system/setProvider", requires_action(&access::WRITE) => provider::{set_provider, SET_PROVIDER};
-        Any "/system/getProvider", requires_action(&access::READ) => provider::{get_provider, GET_PROVIDER};
-        Post "/system/delProvider", requires_action(&access::WRITE) => provider::{del_provider, DEL_PROVIDER};
-        Post "/system/testProvider", requires_action(&access::READ) => provider::{test_provider, TEST_PROVIDER};
-        Post "/system/testProviderDraft", requires_action(&access::WRITE) => provider::{test_draft, TEST_DRAFT};
-        Post "/system/testResolverDraft", requires_action(&access::WRITE) => testresolver::{test_draft, TEST_DRAFT};
-        Post "/system/setDefaultProvider", requires_action(&access::WRITE)
-            => provider::{set_default_provider, SET_DEFAULT_PROVIDER};
+        Post "/system/setResolver", WRITE => resolver::{set_resolver, SET_RESOLVER};
+        Any "/system/getResolvers", READ => resolver::{get_resolvers, GET_RESOLVERS};
+        Any "/system/getResolver", READ => resolver::{get_resolver, GET_RESOLVER};
+        Post "/system/delResolver", WRITE => resolver::{del_resolver, DEL_RESOLVER};
+        Post "/system/setRealm", WRITE => realm::{set_realm, SET_REALM};
+        Any "/system/getRealms", READ => realm::{get_realms, GET_REALMS};
+        Post "/system/delRealm", WRITE => realm::{del_realm, DEL_REALM};
+        Post "/system/changeRealmAliases", WRITE => realm::{change_aliases, CHANGE_ALIASES};
+        Post "/system/setDefaultRealm", WRITE => realm::{set_default_realm, SET_DEFAULT_REALM};
+        Any "/system/getDefaultRealm", READ => realm::{get_default_realm, GET_DEFAULT_REALM};
+        Post "/system/setConfig", WRITE => config::{set_config, SET_CONFIG};
+        Post "/system/setDefault", WRITE => config::{set_default, SET_DEFAULT};
+        Any "/system/getConfig", READ => config::{get_config, GET_CONFIG};
+        Post "/system/delConfig", WRITE => config::{del_config, DEL_CONFIG};
+        Post "/system/setProvider", WRITE => provider::{set_provider, SET_PROVIDER};
+        Any "/system/getProvider", READ => provider::{get_provider, GET_PROVIDER};
+        Post "/system/delProvider", WRITE => provider::{del_provider, DEL_PROVIDER};
+        Post "/system/testProvider", READ => provider::{test_provider, TEST_PROVIDER};
+        Post "/system/testProviderDraft", WRITE => provider::{test_draft, TEST_DRAFT};
+        Post "/system/testResolverDraft", WRITE => testresolver::{test_draft, TEST_DRAFT};
+        Post "/system/setDefaultProvider", WRITE => provider::{set_default_provider, SET_DEFAULT_PROVIDER};
         Post "/system/setSupport", ADMIN_CHECKED_IN_HANDLER => support::{set_support, SET_SUPPORT};
         Any "/system/getSupportInfo", SESSION => support::{get_support_info, GET_SUPPORT_INFO};
         Any "/system/isSupportValid", SESSION => support::{is_support_valid, IS_SUPPORT_VALID};
-        Post "/system/setupSecurityModule", SESSION
-            => support::{setup_security_module, SETUP_SECURITY_MODULE};
-    }
-}
-
-fn add_policy_routes(table: RouteTable) -> RouteTable {
-    routes! { table;
-        Post "/system/setPolicy", requires_action(&access::WRITE) => policy::{set_policy, SET_POLICY};
-        Any "/system/getPolicy", requires_action(&access::READ) => policy::{get_policy, GET_POLICY};
+        Post "/system/setupSecurityModule", SESSION => support::{setup_security_module, SETUP_SECURITY_MODULE};
+        Post "/system/setPolicy", WRITE => policy::{set_policy, SET_POLICY};
+        Any "/system/getPolicy", READ => policy::{get_policy, GET_POLICY};
         // Old clients append a file name when exporting.
-        Any "/system/getPolicy/{file}", requires_action(&access::READ) => policy::{get_policy, GET_POLICY_FILE};
-        Post "/system/delPolicy", requires_action(&access::WRITE) => policy::{del_policy, DEL_POLICY};
+        Any "/system/getPolicy/{file}", READ => policy::{get_policy, GET_POLICY_FILE};
+        Post "/system/delPolicy", WRITE => policy::{del_policy, DEL_POLICY};
         Post "/system/importPolicy", ADMIN_CHECKED_IN_HANDLER => policy::{import_policy, IMPORT_POLICY};
-        Any "/system/checkPolicy", requires_action(&access::READ) => policy::{check_policy, CHECK_POLICY};
-        Any "/system/explainPolicy", requires_action(&access::READ) => policy::{explain_policy, EXPLAIN_POLICY};
-        Any "/system/getPolicyDef", requires_action(&access::READ) => policy::{get_policy_def, GET_POLICY_DEF};
-        Any "/system/policies_flexi", requires_action(&access::READ) => policy::{policies_flexi, POLICIES_FLEXI};
+        Any "/system/checkPolicy", READ => policy::{check_policy, CHECK_POLICY};
+        Any "/system/explainPolicy", READ => policy::{explain_policy, EXPLAIN_POLICY};
+        Any "/system/getPolicyDef", READ => policy::{get_policy_def, GET_POLICY_DEF};
+        Any "/system/policies_flexi", READ => policy::{policies_flexi, POLICIES_FLEXI};
     }
 }
 
-fn add_api_v2_routes(table: RouteTable) -> RouteTable {
+/// Tables, the audit log, monitoring, reports and maintenance.
+fn lists(table: RouteTable) -> RouteTable {
     routes! { table;
         Get "/api/v2/tokens/", ADMIN_CHECKED_IN_HANDLER => tokens::{list, LIST_TOKENS};
         Get "/api/v2/tokens/{serial}", ADMIN_CHECKED_IN_HANDLER => tokens::{get, GET};
-        Get "/api/v2/realms/", requires_action(&access::READ) => api_v2::{list_realms, LIST_REALMS};
+        Get "/api/v2/realms/", READ => api_v2::{list_realms, LIST_REALMS};
         Get "/api/v2/realms/{realm}/users", ADMIN_CHECKED_IN_HANDLER => api_v2::{realm_users, REALM_USERS};
-        Get "/api/v2/resolvers/", requires_action(&access::READ) => api_v2::{list_resolvers, LIST_RESOLVERS};
+        Get "/api/v2/resolvers/", READ => api_v2::{list_resolvers, LIST_RESOLVERS};
         Get "/api/v2/resolvers/{resolver}/users", ADMIN_CHECKED_IN_HANDLER => api_v2::{resolver_users, RESOLVER_USERS};
         Get "/api/v2/resolvers/{resolver}/users/{user}", ADMIN_CHECKED_IN_HANDLER => api_v2::{resolver_user, RESOLVER_USER};
-    }
-}
-
-fn add_manage_routes(table: RouteTable) -> RouteTable {
-    routes! { table;
         Get "/manage/context", SESSION => manage::{context, CONTEXT};
         Any "/manage/tokenview_flexi", ADMIN_CHECKED_IN_HANDLER => manage::{token_view, TOKEN_VIEW};
         Any "/manage/tokeninfo", ADMIN_CHECKED_IN_HANDLER => manage::{token_info, TOKEN_INFO};
         Any "/manage/userview_flexi", ADMIN_CHECKED_IN_HANDLER => manage::{user_view, USER_VIEW};
-    }
-}
-
-/// Adds the audit, monitoring, reporting and maintenance routes.
-fn add_monitoring_routes(table: RouteTable) -> RouteTable {
-    routes! { table;
         Any "/audit/search", requires_action(&access::VIEW) => search::{search, SEARCH};
         Get "/audit/trail", requires_action(&access::VIEW) => export::{export, EXPORT};
         Get "/api/v2/auditlog/", requires_action(&access::VIEW) => auditlog::{auditlog, AUDITLOG};
