@@ -11,7 +11,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::tokens::list_challenges::{ChallengeView, CheckStatus, TokenChallenges};
 
-use super::show::{Cell, token_fields};
+use super::show::token_fields;
 use super::token_schema::TokenRecord;
 
 #[derive(Serialize, JsonSchema)]
@@ -57,7 +57,7 @@ struct TokenInfo {
     #[serde(rename = "type")]
     token_type: &'static str,
     #[schemars(with = "TokenRecord")]
-    token: Members<Cell>,
+    token: Members<Value>,
     #[schemars(with = "JsonObject")]
     info: Map<String, Value>,
 }

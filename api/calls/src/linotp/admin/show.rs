@@ -4,6 +4,7 @@ use std::io;
 
 use schemars::JsonSchema;
 use serde::Serialize;
+use serde_json::Value;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Number, OneOf, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
@@ -13,34 +14,19 @@ use tessera_api_http::reply::{self, LazyList, Members, Reply, escape_token_cell,
 use tessera_core::decide::tokens::show::{ShowTokens, TokenPage, TokenRow};
 
 use super::token_schema::TokenRecord;
-use crate::linotp::token_rows::TokenRows;
-use crate::linotp::token_rows::list_tokens;
+use crate::linotp::token_rows::{TokenRows, list_tokens};
 
-/// A field value in a token record.
-#[derive(Serialize)]
-#[serde(untagged)]
-pub(crate) enum Cell {
-    Text(String),
-    Number(u64),
-    Flag(bool),
-    List(Vec<String>),
-    Object(serde_json::Map<String, serde_json::Value>),
-}
-
-impl Cell {
-    /// Formats the value like LinOTP's CSV export: `True`, `['realm']`.
-    fn into_csv(self) -> String {
-        match self {
-            Self::Text(text) => escape_token_cell(&text),
-            Self::Number(number) => number.to_string(),
-            Self::Flag(flag) => if flag { "True" } else { "False" }.to_owned(),
-            Self::List(list) => {
-                let quoted: Vec<String> =
-                    list.iter().map(|item| format!("'{}'", escape_token_cell(item))).collect();
-                format!("[{}]", quoted.join(", "))
-            }
-            Self::Object(object) => escape_token_cell(&serde_json::Value::Object(object).to_string()),
+/// Formats a value like LinOTP's CSV export: `True`, `['realm']`.
+fn csv_cell(value: &Value) -> String {
+    match value {
+        Value::String(text) => escape_token_cell(text),
+        Value::Number(number) => number.to_string(),
+        Value::Bool(flag) => if *flag { "True" } else { "False" }.to_owned(),
+        Value::Array(list) => {
+            let quoted: Vec<String> = list.iter().map(|item| format!("'{}'", csv_cell(item))).collect();
+            format!("[{}]", quoted.join(", "))
         }
+        Value::Null | Value::Object(_) => escape_token_cell(&value.to_string()),
     }
 }
 
@@ -48,7 +34,7 @@ impl Cell {
 #[schemars(rename = "TokenRecordPage")]
 struct Listing {
     #[schemars(with = "Vec<TokenRecord>")]
-    data: LazyList<Members<Cell>>,
+    data: LazyList<Members<Value>>,
     resultset: ResultSet,
 }
 
@@ -157,19 +143,19 @@ fn csv_reply(page: TokenPage<TokenRows>) -> Reply {
 
 /// Builds a token's JSON fields. The lock expiry appears only for locked tokens, and never in CSV, where scripts rely
 /// on the column count.
-fn json_fields(row: TokenRow, structured: bool, has_state: bool) -> Vec<(String, Cell)> {
+fn json_fields(row: TokenRow, structured: bool, has_state: bool) -> Vec<(String, Value)> {
     let locked_until = row.locked_until.map(http_date);
     let former_username = row.user.former_username.clone();
     let state = has_state.then(|| row.state.name().to_owned());
     let mut members = record(row, structured);
-    members.extend(state.map(|name| ("state".to_owned(), Cell::Text(name))));
-    members.extend(former_username.map(|name| ("User.former_username".to_owned(), Cell::Text(name))));
-    members.extend(locked_until.map(|end| ("LinOtp.LockedUntil".to_owned(), Cell::Text(end))));
+    members.extend(state.map(|name| ("state".to_owned(), Value::String(name))));
+    members.extend(former_username.map(|name| ("User.former_username".to_owned(), Value::String(name))));
+    members.extend(locked_until.map(|end| ("LinOtp.LockedUntil".to_owned(), Value::String(end))));
     members
 }
 
 /// Builds a token record in the legacy format, including the owner.
-fn record(mut row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
+fn record(mut row: TokenRow, structured: bool) -> Vec<(String, Value)> {
     let user = std::mem::take(&mut row.user);
     let mut members = base_fields(row, structured);
     let fields = [
@@ -177,35 +163,35 @@ fn record(mut row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
         ("User.userid", user.user_id),
         ("User.description", user.description),
     ];
-    members.extend(fields.map(|(name, value)| (name.to_owned(), Cell::Text(value))));
+    members.extend(fields.map(|(name, value)| (name.to_owned(), Value::String(value))));
     for (field, value) in user.fields {
         let name = format!("User.{field}");
         if members.iter().all(|(known, _)| *known != name) {
-            members.push((name, Cell::Text(value)));
+            members.push((name, Value::String(value)));
         }
     }
     members
 }
 
 pub(crate) fn text_fields(row: TokenRow) -> Vec<(String, String)> {
-    record(row, false).into_iter().map(|(name, cell)| (name, cell.into_csv())).collect()
+    record(row, false).into_iter().map(|(name, cell)| (name, csv_cell(&cell))).collect()
 }
 
 /// Returns the token's fields without the `User.*` attributes.
-pub(crate) fn token_fields(row: TokenRow) -> Vec<(String, Cell)> {
+pub(crate) fn token_fields(row: TokenRow) -> Vec<(String, Value)> {
     base_fields(row, false)
 }
 
-fn base_fields(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
-    let text = Cell::Text;
-    let info = if structured { Cell::Object(row.info.to_json_object()) } else { text(row.info.text()) };
+fn base_fields(row: TokenRow, structured: bool) -> Vec<(String, Value)> {
+    let text = Value::String;
+    let info = if structured { Value::Object(row.info.to_json_object()) } else { text(row.info.text()) };
     let (class, user_id) = match row.owner {
         Some(owner) => (owner.resolver.to_string(), owner.user_id.to_string()),
         None => Default::default(),
     };
-    let number = |number: u32| Cell::Number(number.into());
+
     let fields = [
-        ("LinOtp.TokenId", Cell::Number(row.id)),
+        ("LinOtp.TokenId", row.id.into()),
         ("LinOtp.TokenSerialnumber", text(row.serial.to_string())),
         ("LinOtp.TokenType", text(row.token_type.to_owned())),
         ("LinOtp.TokenDesc", text(row.description)),
@@ -213,24 +199,24 @@ fn base_fields(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
         ("LinOtp.IdResolver", text(row.resolver_id)),
         ("LinOtp.IdResClass", text(class)),
         ("LinOtp.Userid", text(user_id)),
-        ("LinOtp.OtpLen", number(row.digits)),
-        ("LinOtp.MaxFail", number(row.fail_count_max)),
-        ("LinOtp.FailCount", number(row.fail_count)),
-        ("LinOtp.Count", Cell::Number(row.next_counter)),
-        ("LinOtp.CountWindow", number(row.count_window)),
-        ("LinOtp.SyncWindow", number(row.sync_window)),
-        ("LinOtp.Isactive", Cell::Flag(row.active)),
+        ("LinOtp.OtpLen", row.digits.into()),
+        ("LinOtp.MaxFail", row.fail_count_max.into()),
+        ("LinOtp.FailCount", row.fail_count.into()),
+        ("LinOtp.Count", row.next_counter.into()),
+        ("LinOtp.CountWindow", row.count_window.into()),
+        ("LinOtp.SyncWindow", row.sync_window.into()),
+        ("LinOtp.Isactive", row.active.into()),
         ("LinOtp.CreationDate", text(http_date(row.created_at))),
         ("LinOtp.LastAuthSuccess", text(row.last_success_at.map(http_date).unwrap_or_default())),
         ("LinOtp.LastAuthMatch", text(row.last_match_at.map(http_date).unwrap_or_default())),
-        ("LinOtp.RealmNames", Cell::List(row.realms.iter().map(ToString::to_string).collect())),
+        ("LinOtp.RealmNames", row.realms.iter().map(ToString::to_string).collect()),
     ];
     fields.into_iter().map(|(name, cell)| (name.to_owned(), cell)).collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
     use tessera_core::decide::tokens::show::{InfoView, RowUser};
     use tessera_core::decide::tokens::state::{StateCounts, TokenState};
     use tessera_core::time::UnixMillis;

@@ -32,7 +32,7 @@ pub(super) fn token(own_token: &OwnToken) -> Map<String, Value> {
         ("LinOtp.LastAuthMatch", date(row.last_match_at)),
         ("Enrollment", enrollment),
     ];
-    let base_fields = show::token_fields(row.clone()).into_iter().map(|(name, cell)| (name, json!(cell)));
+    let base_fields = show::token_fields(row.clone()).into_iter();
     base_fields.chain(overrides.map(|(name, value)| (name.to_owned(), value))).collect()
 }
 

@@ -37,29 +37,16 @@ pub(crate) const VERIFY: Doc = Doc::new(
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let (serial, transaction) =
         (call.params.get_owned("serial"), call.params.transaction().map(str::to_owned));
+    let test = |step, serial| VerifyFactor::new(VerifyPurpose::Test, step, serial);
     if let Some(otp) = call.params.take_secret("otp") {
-        let proven = call
-            .run_in_session(
-                "verify",
-                VerifyFactor {
-                    transaction,
-                    ..VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Answer(otp), serial)
-                },
-            )
-            .await?;
-        return Ok(response::verdict_reply(proven.accepted, 1, None));
+        let action = VerifyFactor { transaction, ..test(VerifyStep::Answer(otp), serial) };
+        return Ok(response::verdict_reply(call.run_in_session("verify", action).await?.accepted, 1, None));
     }
     if transaction.is_none() {
-        let challenge = call
-            .run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, serial))
-            .await?
-            .prompt;
+        let prompt = call.run_in_session("verify", test(VerifyStep::Challenge, serial)).await?.prompt;
         let refusal = Refusal::Conflict("cannot issue a challenge for this token".into());
-        return Ok(response::verdict_reply(
-            false,
-            1,
-            Some(response::challenge_detail(&challenge.ok_or(Failure::Refused { refusal, id: 1 })?).into()),
-        ));
+        let detail = response::challenge_detail(&prompt.ok_or(Failure::Refused { refusal, id: 1 })?);
+        return Ok(response::verdict_reply(false, 1, Some(detail.into())));
     }
     let poll =
         call.run_in_session("verify", PollChallenges { transaction, ..PollChallenges::default() }).await?;
@@ -69,11 +56,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
             .into());
     };
     if poll.phone_has_responded {
-        call.run_in_session(
-            "verify",
-            VerifyFactor::new(VerifyPurpose::Test, VerifyStep::CollectPhoneResponse, None),
-        )
-        .await?;
+        call.run_in_session("verify", test(VerifyStep::CollectPhoneResponse, None)).await?;
     }
     Ok(response::verdict_reply(status.valid, 1, Some(response::challenge_state(status))))
 }
