@@ -212,8 +212,8 @@ fn check_monitoring_access(call: &mut Call, endpoint: &Endpoint, parts: &Parts) 
         let state = call.shared.node.store().view();
         return check_api_key_access(call, endpoint, &*state, key);
     }
-    let client =
-        throttle::client_address(&call.shared, &call.shared.node.configuration(), (call.peer, parts), None);
+    let configuration = call.shared.node.configuration();
+    let client = throttle::address_sources(&call.shared, &configuration, (call.peer, parts), None).address();
     // If an untrusted peer sends forwarding headers, it is a proxy and the real client address is unknown.
     let is_forwarded =
         parts.headers.contains_key("x-forwarded-for") || parts.headers.contains_key("forwarded");
@@ -226,18 +226,12 @@ fn check_monitoring_access(call: &mut Call, endpoint: &Endpoint, parts: &Parts) 
 /// Returns true if the local state recognises the caller as an administrator. This only raises the body size limit; the
 /// request is still authenticated later.
 pub(crate) fn has_admin_credentials(shared: &SharedState, parts: &Parts) -> bool {
-    let (state, now) = (shared.node.store().view(), shared.node.store().now());
     if let Some(key) = bearer_token(&parts.headers) {
+        let (state, now) = (shared.node.store().view(), shared.node.store().now());
         return VerifiedApiKey::verify(&*state, key, now).is_some();
     }
     // The body, which may hold the CSRF token, has not been read yet, so skip the CSRF check.
-    let credentials = RequestCredentials {
-        method: &Method::GET,
-        headers: &parts.headers,
-        form_csrf: None,
-        legacy_id: None,
-    };
-    session::verify(&*state, &shared.node.keyring(), credentials, now, shared.settings.lifetime()).is_ok()
+    session::peek(&shared.node, &parts.headers, shared.settings.lifetime()).is_some()
 }
 
 /// Audits a denied request and builds its reply.

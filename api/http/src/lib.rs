@@ -17,7 +17,6 @@ pub mod auth;
 pub mod call;
 pub mod client_address;
 pub mod csrf;
-mod disabled_controllers;
 pub mod dispatch;
 pub mod endpoint;
 pub mod endpoint_doc;

@@ -4,7 +4,6 @@ mod api_error;
 mod batches;
 mod chunked;
 mod csv;
-pub mod date;
 mod html;
 mod json;
 mod lazy_list;
@@ -31,6 +30,7 @@ use http::{HeaderMap, StatusCode};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
 use tessera_core::decision::ErrorKind;
+use tessera_core::time::UnixMillis;
 
 pub use self::api_error::{ApiError, GENERIC_ERROR_CODE};
 pub use self::batches::{BatchSender, batches};
@@ -354,6 +354,11 @@ pub fn envelope_parts() -> (String, String) {
 /// Builds LinOTP's envelope with `status` and `value` both false and no error object.
 pub fn status_false_reply() -> Reply {
     envelope(Success { status: false, value: false }, 0, NO_DETAIL).outcome(ReplyOutcome::Rejected)
+}
+
+/// Formats an RFC 1123 date: `Sat, 21 Nov 2026 20:30:16 GMT`.
+pub fn http_date(at: UnixMillis) -> String {
+    at.format("%a, %d %b %Y %T GMT")
 }
 
 #[cfg(test)]

@@ -13,21 +13,19 @@ use futures::future::BoxFuture;
 use http::header::{HeaderValue, LOCATION};
 use http::{Request, StatusCode, Uri};
 use tessera_core::audit::action::AuditAction;
-use tessera_core::decision::Refusal;
 use tessera_proto::{Description, Operation, Verb};
 use tower::service_fn;
 
 use crate::call::Call;
-use crate::csrf;
 use crate::dispatch::{Routes, serve_route};
 use crate::endpoint::{ADMIN_CHECKED_IN_HANDLER, Access, Endpoint, Methods};
 use crate::endpoint_doc::{Content, Doc, value};
 use crate::error::Failure;
 use crate::pipeline::{Handler, Route};
-use crate::rate_limit;
 use crate::reply::{self, Reply, ReplyOutcome, accepts_problem, not_found};
 use crate::request_id::{self, RequestId};
 use crate::state::SharedState;
+use crate::{csrf, rate_limit};
 
 /// Adds one endpoint per line to a [`RouteTable`]: `METHODS PATH, ACCESS => module::{handler, DOC};`.
 #[macro_export]
@@ -55,10 +53,6 @@ where
 
 fn page_handler(handler: impl HandlerFn) -> Handler {
     Box::new(move |call| handler.handle(csrf::strip_forged_action(call)))
-}
-
-fn refuse(refusal: Refusal) -> BoxFuture<'static, Result<Reply, Failure>> {
-    Box::pin(std::future::ready(Err(refusal.into())))
 }
 
 /// A route table under construction.
@@ -108,7 +102,7 @@ impl RouteTable {
         let handler: Handler = Box::new(move |mut call| {
             match call.params.refuse_singulars(&O::description().params).and_then(|()| call.params.parse()) {
                 Ok(operation) => Box::pin(handler(call, operation)),
-                Err(refusal) => refuse(refusal),
+                Err(refusal) => Box::pin(std::future::ready(Err(refusal.into()))),
             }
         });
         self.add_route(RouteSpec::of_operation(route, access, O::description(), replies), handler, false)
@@ -151,16 +145,9 @@ impl RouteTable {
             return self;
         }
         let metrics = self.shared.metrics.endpoint(path);
-        let (is_rate_limited, has_pattern) = (rate_limit::is_brute_force_target(path), path.contains('{'));
-        let endpoint = Endpoint {
-            methods,
-            access,
-            doc,
-            is_rate_limited,
-            is_page,
-            has_path_params: has_pattern,
-            metrics,
-        };
+        let is_rate_limited = rate_limit::is_brute_force_target(path);
+        let has_path_params = path.contains('{');
+        let endpoint = Endpoint { methods, access, doc, is_rate_limited, is_page, has_path_params, metrics };
         let route = Arc::new(Route { shared: self.shared.clone(), endpoint, handler });
         let service = service_fn(move |request| serve_route(route.clone(), request).map(Ok::<_, Infallible>));
         self.router = self.router.route(path, any_service(service));

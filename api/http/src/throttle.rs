@@ -326,17 +326,8 @@ pub fn record_outcome(
     None
 }
 
-/// Returns the client's address. Trusted callers may supply the end user's address in `parameter`. Set `parameter` to
-/// `None` wherever access is granted based on the address alone.
-pub(crate) fn client_address(
-    shared: &SharedState,
-    configuration: &Configuration,
-    (peer, parts): (IpAddr, &Parts),
-    parameter: Option<&str>,
-) -> IpAddr {
-    address_sources(shared, configuration, (peer, parts), parameter).address()
-}
-
+/// Trusted callers may supply the end user's address in `parameter`. Set `parameter` to `None` wherever access is granted
+/// based on the address alone.
 pub(crate) fn address_sources<'a>(
     shared: &'a SharedState,
     configuration: &'a Configuration,

@@ -1,7 +1,6 @@
 //! Audit log search.
 
 pub mod filter;
-pub mod gap;
 pub mod labels;
 pub mod login_filter;
 pub mod recent;
@@ -13,9 +12,11 @@ use tessera_api_http::error::Failure;
 use tessera_core::audit::search::{Column, Pattern, Query};
 use tessera_core::decide::admins::audit_access::ViewAudit;
 use tessera_core::decision::Refusal;
+use tessera_core::record::AuditGapV1;
 use tessera_core::user::user_input::unicode_forms;
 use tessera_node::ListPermits;
 use tessera_node::audit::{AuditLogReader, SearchError, SearchResult};
+use tessera_proto as proto;
 
 /// Strips the quotes that the audit log displays around administrator names.
 fn strip_quotes(pattern: &str) -> &str {
@@ -56,5 +57,15 @@ pub fn search_failure(error: SearchError) -> Failure {
         SearchError::AuditLog(error) => {
             Failure::Refused { refusal: Refusal::AuditSearchFailed(error.to_string()), id: 0 }
         }
+    }
+}
+
+#[must_use]
+pub fn gap_reply(gap: &AuditGapV1) -> proto::AuditGap {
+    proto::AuditGap {
+        first: gap.first,
+        last: gap.last,
+        unsigned_from: gap.unsigned_from,
+        text: gap.to_string(),
     }
 }

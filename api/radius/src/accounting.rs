@@ -4,12 +4,10 @@ use std::time::Instant;
 
 use tessera_api_http::metrics::Limit;
 use tessera_api_http::reply::ReplyOutcome;
-use tessera_api_http::request_id::RequestId;
 use tessera_core::algo::radius::accounting::AccountingEvent;
 use tessera_core::algo::radius::{ACCOUNTING_RESPONSE, Packet};
 use tessera_core::decide::login::radius_accounting::{ACTION, RecordAccounting};
 use tessera_core::decide::protection::dropped_rows::Sender;
-use tessera_core::decision::facts::Caller;
 use tessera_node::RunError;
 
 use crate::admission::{AdmittedRequest, Service};
@@ -36,12 +34,7 @@ async fn record(request: &AdmittedRequest, packet: &Packet<'_>) -> Result<(), Ru
         shared.node.dropped_rows().count(Sender { client: Some(request.peer.ip()), source: None });
         return Ok(());
     };
-    let caller = Caller {
-        client: request.peer.ip().to_string(),
-        action: ACTION.to_owned(),
-        request_id: RequestId::generate().0,
-        ..Caller::default()
-    };
+    let caller = request.caller(ACTION);
     let row = RecordAccounting { radius_client: request.client.clone(), event };
     // Retransmissions wait for the first attempt, and take over if it fails.
     committed.get_or_try_init(|| async { shared.node.run(row, caller).await.map(drop) }).await?;

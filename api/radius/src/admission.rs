@@ -11,6 +11,7 @@ use std::time::Duration;
 use tessera_api_http::metrics::EndpointMetrics;
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::reply::Unserved;
+use tessera_api_http::request_id::RequestId;
 use tessera_api_http::state::SharedState;
 use tessera_core::algo::radius::dictionary::PROXY_STATE;
 use tessera_core::algo::radius::{
@@ -19,6 +20,7 @@ use tessera_core::algo::radius::{
 };
 use tessera_core::configuration::radius_client::{RadiusClientEntry, clients_for_address};
 use tessera_core::decide::system::doctor::FaultKind;
+use tessera_core::decision::facts::Caller;
 use tessera_core::user::{RadiusClientName, RealmName};
 use tessera_node::Cause;
 use tessera_texts::Language;
@@ -184,6 +186,11 @@ pub(crate) struct AdmittedRequest {
 }
 
 impl AdmittedRequest {
+    pub(crate) fn caller(&self, action: &str) -> Caller {
+        let (client, request_id) = (self.peer.ip().to_string(), RequestId::generate().0);
+        Caller { client, action: action.to_owned(), request_id, ..Caller::default() }
+    }
+
     /// Starts a reply that echoes the request's Proxy-State attributes.
     pub(crate) fn start_reply(&self, code: u8, request: &Packet<'_>) -> Option<PacketBuilder<'_>> {
         let mut reply = PacketBuilder::new(code, request.identifier, request.authenticator, &self.secret);

@@ -7,7 +7,6 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::reply::{ReplyOutcome, Unserved};
-use tessera_api_http::request_id::RequestId;
 use tessera_api_http::throttle::{self, LimitState, RejectionDelay, guarded};
 use tessera_core::algo::chap::{self, ChapResponse};
 use tessera_core::algo::radius::dictionary::{
@@ -122,13 +121,7 @@ impl AdmittedRequest {
             realm: self.realm.as_ref().map(ToString::to_string),
             ..UserParams::login(&login.user)
         };
-        let client = self.peer.ip().to_string();
-        let caller = Caller {
-            client,
-            action: ACTION.to_owned(),
-            request_id: RequestId::generate().0,
-            ..Caller::default()
-        };
+        let caller = self.caller(ACTION);
         let begin = || {
             let networks = shared.failure_limiter.client_keys(&caller.client);
             let mut keys = shared.failure_limiter.radius_keys(&networks, &user, &shared.node.configuration());

@@ -2,8 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_ops::audit::gap;
-use tessera_api_ops::audit::search_failure;
+use tessera_api_ops::audit::{gap_reply, search_failure};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::admins::audit_access::ViewAudit;
 use tessera_proto as proto;
@@ -21,7 +20,7 @@ pub(crate) async fn status(call: Call, _: proto::GetAuditStatus) -> Result<proto
         bytes: extent.bytes,
         retention_days: retention.days,
         retention_rows: retention.rows,
-        gaps: extent.gaps.iter().map(gap::reply).collect(),
+        gaps: extent.gaps.iter().map(gap_reply).collect(),
     })
 }
 

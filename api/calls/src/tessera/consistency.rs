@@ -11,8 +11,7 @@ use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::audit::gap;
-use tessera_api_ops::audit::search_failure;
+use tessera_api_ops::audit::{gap_reply, search_failure};
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 use tessera_node::audit::signing::SignAuditError;
@@ -140,7 +139,7 @@ pub(crate) async fn check_audit_log(call: Call) -> Result<Reply, Failure> {
             .or(gap.map(|gap| proto::ChainFault { row: gap.first, text: gap.to_string() })),
         complete,
     };
-    let gaps = audit.gaps.iter().map(gap::reply).collect();
+    let gaps = audit.gaps.iter().map(gap_reply).collect();
     Ok(reply::value(proto::AuditVerification { check, gaps, fault_is_gap: gap.is_some() }))
 }
 

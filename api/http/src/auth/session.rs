@@ -74,6 +74,12 @@ pub(crate) fn verify(
     is_valid.then_some(session).ok_or(InvalidToken)
 }
 
+/// Like [`verify`], with the local state and without the CSRF check, so the result must not authorize a change.
+pub(crate) fn peek(node: &Node, headers: &HeaderMap, lifetime: Lifetime) -> Option<Session> {
+    let presented = RequestCredentials { method: &Method::GET, headers, form_csrf: None, legacy_id: None };
+    verify(&*node.store().view(), &node.keyring(), presented, node.store().now(), lifetime).ok()
+}
+
 /// Returns the claims for a sign-in whose first step has succeeded.
 pub fn claims_of(node: &Node, admitted: &AuthenticatedAdmin) -> Result<Claims, Failure> {
     let (state, keyring, AuthenticatedAdmin { administrator: admin, credential, session }) =

@@ -1,6 +1,5 @@
 //! Sets, reads and clears the cookies of all sessions that a browser can have.
 
-use http::Method;
 use tessera_core::decide::oidc::browser::BrowserSessions;
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::secret::{SecretText, constant_time_eq};
@@ -8,7 +7,7 @@ use tessera_core::secret::{SecretText, constant_time_eq};
 use super::Call;
 use crate::auth::cookie;
 use crate::auth::jwt::Claims;
-use crate::auth::session::{self, IssuedSession, RequestCredentials, Session};
+use crate::auth::session::{self, IssuedSession, Session};
 use crate::error::Failure;
 use crate::reply::Reply;
 use crate::selfservice_cookie::{derive_csrf_token, page_cookie_name};
@@ -66,13 +65,6 @@ impl Call {
     }
 
     fn admin_session(&self) -> Option<Session> {
-        let (node, lifetime) = (&self.shared.node, self.shared.settings.lifetime());
-        let presented = RequestCredentials {
-            method: &Method::GET,
-            headers: &self.headers,
-            form_csrf: None,
-            legacy_id: None,
-        };
-        session::verify(&*node.store().view(), &node.keyring(), presented, node.store().now(), lifetime).ok()
+        session::peek(&self.shared.node, &self.headers, self.shared.settings.lifetime())
     }
 }

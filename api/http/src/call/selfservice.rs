@@ -12,7 +12,7 @@ use super::Call;
 use crate::auth::cookie;
 use crate::error::Failure;
 use crate::page_request::Area;
-use crate::reply::{Reply, date};
+use crate::reply::{Reply, http_date};
 use crate::selfservice_cookie::{UserCookie, page_cookie_name};
 use crate::throttle::RejectionDelay;
 
@@ -82,7 +82,7 @@ impl Call {
 
     /// Sets or clears one of LinOTP's cookies, which its self-service application reads.
     pub fn with_linotp_cookie(&self, reply: Reply, name: &str, issued: Option<&IssuedSession>) -> Reply {
-        let expires = issued.map(|issued| format!("Expires={}; ", date::http_date(issued.expires_at)));
+        let expires = issued.map(|issued| format!("Expires={}; ", http_date(issued.expires_at)));
         self.with_user_cookie(reply, name, issued, &format!("{}SameSite=Strict", expires.unwrap_or_default()))
     }
 

@@ -81,10 +81,10 @@ async fn collect(
         let text = format!("The request is larger than {} MiB.", max_bytes / (1024 * 1024));
         plain_page(StatusCode::PAYLOAD_TOO_LARGE, &text)
     };
-    if headers.contains_key(EXPECT) && body.size_hint().lower() > to_u64(max_bytes) {
+    let declared_len = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
+    if headers.contains_key(EXPECT) && declared_len > max_bytes {
         return Err(too_large());
     }
-    let declared_len = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
     let mut buffer = BodyBuffer::new(declared_len);
     let (mut discarded, mut is_busy) = (0_usize, false);
     let rejection = |is_busy| if is_busy { Reply::busy(Cause::Contention) } else { too_large() };
@@ -99,19 +99,13 @@ async fn collect(
             if discarded > DISCARDED_BYTES_MAX {
                 return Err(rejection(is_busy));
             }
+        } else if reservation.grow(buffer.len().saturating_add(data.len())).await {
+            buffer.add(&data);
         } else {
-            if reservation.grow(buffer.len().saturating_add(data.len())).await {
-                buffer.add(&data);
-            } else {
-                (is_busy, discarded) = (true, data.len());
-                buffer = BodyBuffer::default();
-                reservation.release();
-            }
+            (is_busy, discarded) = (true, data.len());
+            buffer = BodyBuffer::default();
+            reservation.release();
         }
     }
     if discarded > 0 { Err(rejection(is_busy)) } else { Ok(buffer) }
-}
-
-fn to_u64(length: usize) -> u64 {
-    u64::try_from(length).unwrap_or(u64::MAX)
 }

@@ -9,8 +9,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Number, OneOf, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::date::http_date;
-use tessera_api_http::reply::{self, LazyList, Members, Reply, escape_token_cell, token_table};
+use tessera_api_http::reply::{self, LazyList, Members, Reply, escape_token_cell, http_date, token_table};
 use tessera_core::decide::tokens::show::{ShowTokens, TokenPage, TokenRow};
 
 use super::token_schema::TokenRecord;
