@@ -19,6 +19,7 @@
 
 mod linotp;
 mod oidc;
+mod prelude;
 mod privacyidea;
 mod tessera;
 

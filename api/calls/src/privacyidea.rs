@@ -14,16 +14,12 @@ pub(crate) mod routes;
 mod service_account;
 
 use http::header::CONTENT_TYPE;
-use schemars::JsonSchema;
-use serde_json::{Value, json};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Content, JsonObject, bare_json};
 use tessera_api_http::params::BodyKind;
-use tessera_api_http::reply::{ApiError, Reply, ReplyOutcome};
+use tessera_api_http::reply::ApiError;
 use tessera_core::decision::ErrorKind;
-use tessera_core::secret::SecretText;
 
 use self::plugin::Plugin;
+use crate::prelude::*;
 
 /// The emulated privacyIDEA version. Plugins enable more features if they see a later version.
 const VERSION: &str = "3.11";

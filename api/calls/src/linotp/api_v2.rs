@@ -3,23 +3,16 @@
 pub(crate) mod tokens;
 
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Doc, Number, OneOf, PAGE, Param, optional, path_param, streamed, value,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::{self, LazyList, Page, Reply};
+use tessera_api_http::reply::{LazyList, Page};
 use tessera_api_ops::user_paging::{paginate, sort};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::resolver_users::{ListResolvers, ResolverUser, ResolverUsers};
 use tessera_core::decide::users::userlist::{ListedUser, UserList};
-use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::SearchTerm;
 use tessera_core::resolver::resolver_name::{parse_spec, type_name};
+
+use crate::prelude::*;
 
 /// A page of a list.
 #[derive(Serialize, JsonSchema)]

@@ -3,18 +3,11 @@
 use std::fmt::Write as _;
 
 use http::header::{CACHE_CONTROL, HeaderValue};
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, Number, ONE_SERIAL, SERIAL, Text, USER, optional, required, value,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, escape};
+use tessera_api_http::reply::escape;
 use tessera_core::decide::tokens::future_otps::{GetOtp, GetOtpReply, GetOtps, OtpList};
-use tessera_core::decision::Refusal;
-use tessera_core::secret::SecretText;
 use tessera_core::token::UpcomingOtps;
+
+use crate::prelude::*;
 
 /// Sets the reply `id` of a refusal to 0. Also prefixes the message with the endpoint name, unless the refusal is a
 /// policy denial.

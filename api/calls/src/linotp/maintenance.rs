@@ -1,14 +1,9 @@
 //! `/maintenance`: endpoints for operators. Only rejected calls are audited.
 
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Number, Text, optional, value, value_with_detail};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::system::maintenance::SetLogLevel;
+
+use crate::prelude::*;
 
 pub(crate) const SET_LOG_LEVEL: Doc = Doc::new("Sets the log level of all nodes.", &[value::<bool>()])
     .notes(

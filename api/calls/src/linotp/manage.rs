@@ -2,25 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Number, ONE_SERIAL, OneOf, Param, Text, optional, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::{self, LazyList, Members, PRODUCT, Reply, escape};
+use tessera_api_http::reply::{LazyList, PRODUCT, escape};
 use tessera_api_ops::user_paging::{paginate, sort};
 use tessera_core::decide::admins::own_permissions::AdminContext;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decide::users::userlist::{ListedUser, UserList, UserListing};
-use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::SearchTerm;
 
 use super::admin::show::text_fields;
 use super::token_rows::list_tokens;
+use crate::prelude::*;
 
 const DEFAULT_PAGE_SIZE: u64 = 20;
 

@@ -3,13 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::Value;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, JsonObject, Param, Text, optional, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::audit::search::timestamp;
 use tessera_core::configuration::subscription_file::Volume;
 use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
@@ -18,6 +11,8 @@ use tessera_core::decide::system::monitoring::{
 };
 use tessera_core::decide::system::subscription::Subscription;
 use tessera_node::keys::key_wrap::WrapMethod;
+
+use crate::prelude::*;
 
 pub(crate) const REALMS: &[Param] = &[optional(
     "realms",

@@ -4,24 +4,18 @@ pub(crate) mod list;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Param, Text, optional, required, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::reporting::{DAY_MS, date_param, remove, visible_reports};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::reports::recorded_counts::ReportedStatuses;
 use tessera_core::decide::reports::token_counts::TokenStatus;
 use tessera_core::decide::system::monitoring::parse_statuses;
-use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::Action;
 use tessera_core::policy::catalogue::access::{DELETE_ALL, DELETE_BEFORE, MAXIMUM, PERIOD};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
+
+use crate::prelude::*;
 
 const REALMS: Param = optional(
     "realms",

@@ -3,26 +3,17 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Doc, File, Flag, OneOf, Secret, Text, optional, required, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::{self, Reply};
 use tessera_api_http::settings::BODY_BYTES_MAX;
 use tessera_api_ops::table_params::user_table_options;
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use tessera_core::decide::users::resolver::{ImportUsers, MigrateResolver, MigrationSummary};
-use tessera_core::decision::Refusal;
 use tessera_core::import::managed_users::{ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password, run_blocking};
 
 use super::system::resolver::ResolverSummary;
+use crate::prelude::*;
 
 /// The imported users, keyed by ID. Despite its name, `updated` lists the unchanged users.
 #[derive(Serialize, JsonSchema)]

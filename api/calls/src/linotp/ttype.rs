@@ -3,14 +3,9 @@
 use std::collections::BTreeMap;
 
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, Param, Secret, Text, optional, value, value_with_detail};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::login::phone_app::{EnrollPhone, Poll, PrivacyideaPushResponse, UpdatePushAddress};
-use tessera_core::decision::Refusal;
+
+use crate::prelude::*;
 
 const PARAMS: &[Param] = &[
     optional("serial", Text, "token serial number"),

@@ -12,11 +12,9 @@ pub(crate) mod phone;
 pub(crate) mod response;
 pub(crate) mod steps;
 
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::login::validate::FixedResult;
+
+use crate::prelude::*;
 
 pub(crate) const OK: Doc = Doc::new("Always returns true, for probes.", &[value::<bool>()]);
 

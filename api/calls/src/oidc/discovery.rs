@@ -1,13 +1,8 @@
 //! `/.well-known/openid-configuration` and `/oidc/jwks`: the provider's metadata and public keys.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::json;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, JsonObject, bare_json};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Members, Reply};
 use tessera_core::record::SigningAlgorithm;
+
+use crate::prelude::*;
 
 pub(crate) const DISCOVERY: Doc =
     Doc::new("Returns the OpenID Connect provider's metadata.", &[bare_json::<JsonObject>()])

@@ -2,12 +2,10 @@
 
 use http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use http::{HeaderValue, StatusCode};
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome, Unserved};
+use tessera_api_http::reply::Unserved;
 use tessera_node::RunError;
+
+use crate::prelude::*;
 
 const CREDENTIALS: [&str; 5] = ["code", "code_verifier", "client_secret", "access_token", "refresh_token"];
 /// Any further parameter is ignored (RFC 6749 section 3.2).

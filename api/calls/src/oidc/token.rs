@@ -2,21 +2,15 @@
 
 use http::header::PRAGMA;
 use http::{HeaderValue, StatusCode};
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, OneOf, Secret, Text, bare_json, optional, required};
-use tessera_api_http::error::Failure;
 use tessera_api_http::params::decode_again;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::oidc::issue::{IssuedTokens, TokenClient, TokenError};
 use tessera_core::decide::oidc::redeem::RedeemCode;
 use tessera_core::decide::oidc::refresh::Refresh;
 use tessera_core::decide::system::doctor::FaultKind;
-use tessera_core::secret::SecretText;
 use zeroize::Zeroizing;
 
 use super::protocol::{OauthError, authorization};
+use crate::prelude::*;
 
 const CODE_GRANT: &str = "authorization_code";
 const REFRESH_GRANT: &str = "refresh_token";

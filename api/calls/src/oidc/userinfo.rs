@@ -2,14 +2,10 @@
 
 use http::header::WWW_AUTHENTICATE;
 use http::{HeaderValue, StatusCode};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, JsonObject, Secret, bare_json, optional};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::decide::oidc::userinfo::GetUserInfo;
-use tessera_core::secret::SecretText;
 
 use super::protocol::{OauthError, authorization};
+use crate::prelude::*;
 
 const INVALID_TOKEN: OauthError =
     OauthError::new("invalid_token", "the access token is unknown, expired or revoked")

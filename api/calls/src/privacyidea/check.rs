@@ -2,28 +2,20 @@
 
 use http::StatusCode;
 use http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue};
-use serde_json::{Value, json};
 use tessera_api_http::admin_auth::identify_service_account;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, Flag, Param, Secret, TRANSACTION_PARAMS, Text, USER, optional,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decide::login::passkey::CheckPasskey;
 use tessera_core::decide::login::privacyidea::{
     Credential, PollTransaction, PrivacyideaCheck, PrivacyideaVerdict,
 };
 use tessera_core::decide::login::validate::Check;
-use tessera_core::secret::SecretText;
 use tessera_core::text::base64url;
 
 use super::plugin::Plugin;
 use super::{ENVELOPE, answer, check_reply, decode_params, normalize, relay, requested_type};
 use crate::linotp::validate::passkey::{self, Detail};
 use crate::linotp::validate::steps::{self, CALLING_STATION_ID, reused_key, source};
+use crate::prelude::*;
 
 pub(super) const TOKEN_FILTER_PARAMS: &[Param] = &[
     optional("serial", Text, "restrict to this serial number"),

@@ -1,9 +1,5 @@
 //! The replies of `/privacyidea/validate/check`.
 
-use serde_json::{Value, json};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::privacyidea::{AcceptedToken, PrivacyideaVerdict};
 use tessera_core::decide::login::validate::Verdict;
@@ -12,6 +8,7 @@ use tessera_core::resolver::resolver_name::name_of;
 use super::plugin::Plugin;
 use super::relay::RelayedReply;
 use super::{answer, challenge, envelope, merge, offline, privacyidea_type, result};
+use crate::prelude::*;
 
 /// Renders a challenge or a rejection. `is_probe` means that the request had an empty `pass` and no transaction.
 pub(super) fn not_accepted_reply(call: &Call, plugin: Plugin, verdict: &Verdict, is_probe: bool) -> Reply {

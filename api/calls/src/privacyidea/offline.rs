@@ -2,21 +2,16 @@
 
 use data_encoding::{BASE64_NOPAD, HEXLOWER};
 use http::StatusCode;
-use serde_json::{Value, json};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, ONE_SERIAL, Secret, optional, required};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::algo::{HashAlgorithm, pbkdf2};
 use tessera_core::decide::login::privacyidea::offline_refill::{OfflineCredentials, Refill};
 use tessera_core::decision::ErrorKind;
-use tessera_core::secret::SecretText;
 use tessera_core::text::base64url;
 use tessera_node::RunError;
 use uuid::Uuid;
 
 use super::relay::{self, RelayedReply};
 use super::{ENVELOPE, envelope, error, merge, normalize};
+use crate::prelude::*;
 
 /// The number of hashing rounds, matching privacyIDEA's default.
 const ROUNDS: u32 = 6549;

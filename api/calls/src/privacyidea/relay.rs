@@ -1,9 +1,8 @@
 //! Passes a plugin's request to a `forward_server`, and that server's reply back.
 
-use serde_json::{Value, json};
-use tessera_api_http::call::Call;
 use tessera_core::decision::upstream_request::PluginRequest;
-use tessera_core::secret::SecretText;
+
+use crate::prelude::*;
 
 const HEADERS: [&str; 3] = ["origin", "user-agent", "accept-language"];
 

@@ -1,12 +1,8 @@
 //! Endpoints that plugins call using a service account (an administrator account).
 
 use http::StatusCode;
-use serde_json::{Value, json};
 use tessera_api_http::auth::session;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Number, SERIAL, Secret, Text, USER, optional, required};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, png_uri};
+use tessera_api_http::reply::png_uri;
 use tessera_core::decide::login::passkey::BeginPasskey;
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
@@ -23,6 +19,7 @@ use super::{
 use crate::linotp::admin::init::qr_url;
 use crate::linotp::admin::login::sign_in;
 use crate::linotp::token_rows::list_tokens;
+use crate::prelude::*;
 
 /// One page of this size is enough, because plugins list only one user's tokens at a time.
 const PAGE_SIZE: u32 = 100;

@@ -1,18 +1,11 @@
 //! `ANY /admin/checkstatus`: lists token challenges.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::{Map, Value};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, Flag, JsonObject, SERIAL, TRANSACTION_PARAMS, USER, optional, value,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply};
+use serde_json::Map;
 use tessera_core::decide::tokens::list_challenges::{ChallengeView, CheckStatus, TokenChallenges};
 
 use super::show::token_fields;
 use super::token_schema::TokenRecord;
+use crate::prelude::*;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "ChallengesBySerial")]

@@ -1,17 +1,10 @@
 //! `ANY /admin/getSerialByOtp`, `ANY /admin/check_serial`, `ANY /admin/totp_lookup`.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Doc, ONE_SERIAL, OneOf, Secret, Text, optional, required, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::find_by_otp::{OtpOwner, OtpTimeStep, SerialByOtp, TotpLookup};
-use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
 use tessera_core::token::serial::{CheckSerialFree, SerialProposal};
+
+use crate::prelude::*;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "OtpOwner")]

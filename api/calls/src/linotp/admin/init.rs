@@ -1,25 +1,16 @@
 //! `/admin/init`, `verify` and `invite`: enrollment.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Flag, Number, ONE_SERIAL, OneOf, Param, QR_PARAMS, Secret, Text, USER, optional,
-    required, value, value_with_required_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Members, QR_WIDTH, QrFormat, Reply, image_tag, qr_reply, svg_uri};
+use tessera_api_http::reply::{QR_WIDTH, QrFormat, image_tag, qr_reply, svg_uri};
 use tessera_api_ops::enroll_params::{detail_pairs, read};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decide::enrollment::link::Invitation;
 use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
-use tessera_core::decision::Refusal;
-use tessera_core::secret::SecretText;
 use tessera_core::token::init::EnrollmentDetail;
 use tessera_proto as proto;
+
+use crate::prelude::*;
 
 /// The width of the seed's QR code, in pixels.
 const SEED_QR_CODE_WIDTH: u32 = 200;
@@ -56,7 +47,7 @@ enum Member<'a> {
     Text(&'a str),
     Code(QrImage),
     Pairing(Pairing<'a>),
-    Json(#[schemars(with = "AnyJson")] serde_json::Value),
+    Json(#[schemars(with = "AnyJson")] Value),
 }
 
 /// Phone pairing data. As in LinOTP, `order` is a number here.
@@ -307,7 +298,6 @@ pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::Value;
     use tessera_api_http::params::{BodyKind, decode};
     use tessera_api_ops::enroll_params::parse_genkey;
     use tessera_core::user::Serial;
@@ -353,7 +343,7 @@ mod tests {
             otpauth_url: None,
             detail: Vec::new(),
         });
-        assert_eq!(value["detail"], serde_json::json!({"serial": "S"}));
+        assert_eq!(value["detail"], json!({"serial": "S"}));
     }
 
     #[test]
@@ -370,7 +360,7 @@ mod tests {
         });
         assert_eq!(
             value["detail"],
-            serde_json::json!({"serial": "S", "sharedsecret": "00", "ocraurl": {
+            json!({"serial": "S", "sharedsecret": "00", "ocraurl": {
                 "order": "0", "description": "URL for OCRA2 token", "value": url,
                 "img": image_tag(url, Some(250), None), "svg": svg_uri(url)}})
         );

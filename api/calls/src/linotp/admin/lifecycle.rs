@@ -1,22 +1,15 @@
 //! Token lifecycle: `remove`, `enable`, `disable`, `assign`, `unassign`, `reset`, `resync`, `unpair`.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, List, ONE_SERIAL, Param, SERIAL, Secret, Text, USER, optional, required, value,
-    value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply, status_false_reply};
+use tessera_api_http::reply::status_false_reply;
 use tessera_api_ops::undo::{OPERATION, join_operation};
 use tessera_core::decide::rights::token_selection::{ChangeCount, UnmatchedSelector, UserChange};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decide::tokens::unpair::Unpair;
-use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
-use tessera_core::secret::SecretText;
 use tessera_core::state::StateRead as _;
+
+use crate::prelude::*;
 
 /// Replies with the number of affected tokens. If there are none, the reply explains why.
 fn count_reply(count: ChangeCount) -> Reply {

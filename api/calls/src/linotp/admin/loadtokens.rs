@@ -3,26 +3,18 @@
 //! Tessera adds the parameters `strict` (default true: as in LinOTP, one bad row aborts the import), `dryrun`,
 //! `owners`, `encoding` and `report=lines`, which streams one JSON object per batch instead of returning XML.
 
-use schemars::JsonSchema;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, File, Flag, JsonObject, Number, OneOf, Secret, Text, optional, required,
-    value_with_required_detail,
-};
-use tessera_api_http::error::{self, Failure};
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::Reply;
+use tessera_api_http::error;
 use tessera_api_ops::token_import::{
     ImportOptions, ImportReplyFormat, ParsedFile, ReadError, decode_file, options, parse_file,
     stream_progress, summarize,
 };
 use tessera_api_ops::undo::{OPERATION, join_operation};
 use tessera_core::decide::rejected_request::RejectedRequest;
-use tessera_core::decision::Refusal;
 use tessera_core::import::format::Format;
 use tessera_core::import::{ImportError, ImportProblem};
-use tessera_core::secret::SecretText;
 use tessera_node::{ImportJob, ImportJobError};
+
+use crate::prelude::*;
 
 #[derive(JsonSchema)]
 #[expect(dead_code, reason = "only used for the schema")]

@@ -3,23 +3,18 @@
 use data_encoding::BASE64;
 use http::StatusCode;
 use http::header::{AUTHORIZATION, HeaderMap, HeaderValue, WWW_AUTHENTICATE};
-use schemars::JsonSchema;
-use serde::Serialize;
 use tessera_api_http::auth::cookie;
 use tessera_api_http::auth::session::{self, Session};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Secret, Text, optional, required, value_with_detail};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Message, Reply, ReplyOutcome};
 use tessera_core::decide::admins::mfa::{FirstFactor, SecondFactor, SecondFactorResult};
 use tessera_core::decide::admins::session::{
     AdminLogin, AdminLoginResult, AuthenticatedAdmin, ExplainedAdminLogin,
 };
 use tessera_core::decide::admins::stored_session::EndSession;
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
-use tessera_core::decision::{ErrorKind, Refusal};
-use tessera_core::secret::SecretText;
+use tessera_core::decision::ErrorKind;
 use zeroize::Zeroizing;
+
+use crate::prelude::*;
 
 pub(crate) const LOGIN: Doc = Doc::new(
     "Starts an administrator session.",

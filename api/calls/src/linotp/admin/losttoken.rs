@@ -1,12 +1,8 @@
 //! `POST /admin/losttoken`.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Number, ONE_SERIAL, OneOf, Text, optional, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
+
+use crate::prelude::*;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "ReplacementToken")]

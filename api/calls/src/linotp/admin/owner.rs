@@ -2,15 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, List, ONE_SERIAL, Param, Text, required, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::undo::{OPERATION, join_operation};
 use tessera_core::decide::tokens::copy_pin_or_owner::{CopyParams, CopyPin, CopyUser};
 use tessera_core::decide::tokens::get_owner::TokenOwner;
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::policy::NO_REALM;
+
+use crate::prelude::*;
 
 pub(crate) const GET_TOKEN_OWNER: Doc =
     Doc::new("Shows the owner of a token.", &[value::<BTreeMap<String, String>>()])

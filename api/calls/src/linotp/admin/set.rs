@@ -1,21 +1,14 @@
 //! `/admin/set`, `setPin` and `setValidity`. Parameter names are case-insensitive.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Doc, List, Number, ONE_SERIAL, OneOf, Param, SERIAL, Secret, Text, USER, optional, required, value,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::tokens::lifecycle::SetPin;
 use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::set_validity::SetValidity;
-use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
 use tessera_core::state::StateRead as _;
 use tessera_core::token::init::CardPins;
 
 use crate::linotp::system::config::param_map;
+use crate::prelude::*;
 
 pub(crate) const SET: Doc = Doc::new("Changes token properties.", &[value::<Members<u64>>()])
     .notes("Parameter names are case-insensitive. Returns the number of changed tokens per property.")

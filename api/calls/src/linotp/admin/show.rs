@@ -2,18 +2,12 @@
 
 use std::io;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::Value;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Number, OneOf, Text, USER, optional, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, LazyList, Members, Reply, escape_token_cell, http_date, token_table};
+use tessera_api_http::reply::{LazyList, escape_token_cell, http_date, token_table};
 use tessera_core::decide::tokens::show::{ShowTokens, TokenPage, TokenRow};
 
 use super::token_schema::TokenRecord;
 use crate::linotp::token_rows::{TokenRows, list_tokens};
+use crate::prelude::*;
 
 /// Formats a value like LinOTP's CSV export: `True`, `['realm']`.
 fn csv_cell(value: &Value) -> String {
@@ -215,7 +209,6 @@ fn base_fields(row: TokenRow, structured: bool) -> Vec<(String, Value)> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
     use tessera_core::decide::tokens::show::{InfoView, RowUser};
     use tessera_core::decide::tokens::state::{StateCounts, TokenState};
     use tessera_core::time::UnixMillis;

@@ -1,17 +1,12 @@
 //! `POST /admin/testresolver` and `/system/testResolverDraft`: test a resolver's connection.
 
-use schemars::JsonSchema;
-use serde_json::{Value, json};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Doc, Text, required, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::users::resolver::{TestDraftConnection, TestResolver, TestResolverReply};
 use tessera_core::decision::facts::ResolverTest;
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver::failure::ResolverFailure;
 
 use crate::linotp::system::resolver::{SET_RESOLVER, definition};
+use crate::prelude::*;
 
 #[derive(JsonSchema)]
 #[schemars(extend("required" = ["result", "desc"]))]

@@ -1,11 +1,10 @@
 //! `ANY /admin/userlist`: user search.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, PAGE, USER, streamed};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Members, Page, Reply};
+use tessera_api_http::reply::Page;
 use tessera_core::decide::users::userlist::{ListedUser, UserList};
 use tessera_core::decision::facts::SearchTerm;
+
+use crate::prelude::*;
 
 /// Parameters that are not search fields.
 const RESERVED_PARAMS: [&str; 5] = ["user", "realm", "resConf", "page", "rp"];

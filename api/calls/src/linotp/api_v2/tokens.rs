@@ -1,22 +1,15 @@
 //! `GET /api/v2/tokens/` and `/api/v2/tokens/<serial>`.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::{Map, Value};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, OneOf, Text, optional, path_param, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::{self, Reply};
+use serde_json::Map;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
-use tessera_core::decision::Refusal;
 use tessera_core::record::InfoValue;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::validity_date::parse_validity;
 
 use super::{PAGING, Paged, paging};
 use crate::linotp::token_rows::list_tokens;
+use crate::prelude::*;
 
 /// Maps sort fields to their names in the legacy API.
 const SORT_FIELDS: [(&str, &str); 13] = [

@@ -1,12 +1,6 @@
 //! `GET /api/v2/auditlog/`.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Flag, Number, Text, optional, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::{self, Reply, to_single_line_json};
+use tessera_api_http::reply::to_single_line_json;
 use tessera_api_ops::audit::filter::{BEFORE, METHOD, SINCE, application_filter, read_method, read_period};
 use tessera_api_ops::audit::{find, patterns};
 use tessera_core::audit::login_method::LoginMethod;
@@ -14,10 +8,10 @@ use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{
     CLEARANCE_LEVEL, Column, Condition, Filter, LOG_LEVEL, Pattern, Query, timestamp,
 };
-use tessera_core::decision::Refusal;
 use tessera_node::audit::CheckedAuditRow;
 
 use super::{COLUMNS, RowFormat, quote_administrator};
+use crate::prelude::*;
 
 const DEFAULT_PAGE_SIZE: u64 = 15;
 

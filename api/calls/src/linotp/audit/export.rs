@@ -6,17 +6,15 @@
 
 use data_encoding::HEXLOWER;
 use http::HeaderValue;
-use serde_json::json;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, Number, optional};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{ChunkSender, Reply, to_single_line_json};
+use tessera_api_http::reply::{ChunkSender, to_single_line_json};
 use tessera_api_ops::audit::search_failure;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::decide::admins::audit_access::ViewAudit;
 use tessera_node::audit::AuditLogReader;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
+
+use crate::prelude::*;
 
 const NDJSON: HeaderValue = HeaderValue::from_static("application/x-ndjson");
 const CHUNK_ROWS: usize = 1000;

@@ -2,21 +2,14 @@
 
 use http::HeaderValue;
 use http::header::CONTENT_DISPOSITION;
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::{Value, json};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, Flag, Param, Text, bare_json, optional};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::{Reply, quoted_cell, to_single_line_json};
+use tessera_api_http::reply::{quoted_cell, to_single_line_json};
 use tessera_api_ops::audit::{filter, find, patterns};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
-use tessera_core::decision::Refusal;
 use tessera_node::audit::CheckedAuditRow;
 
 use super::{COLUMNS, RowFormat, quote_administrator};
+use crate::prelude::*;
 
 const CSV: HeaderValue = HeaderValue::from_static("text/csv; charset=utf-8");
 const ATTACHMENT: HeaderValue = HeaderValue::from_static("attachment; filename=linotp-audit.csv");

@@ -5,13 +5,7 @@ use std::io;
 
 use http::HeaderValue;
 use http::header::CONTENT_DISPOSITION;
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, Number, OneOf, Text, optional, streamed};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::{self, Reply, quoted_cell};
+use tessera_api_http::reply::quoted_cell;
 use tessera_api_ops::reporting::{DAY_MS, date_param, visible_reports};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::audit::search::timestamp;
@@ -19,6 +13,7 @@ use tessera_core::decide::tokens::show::ROWS_MAX;
 use tessera_core::policy::catalogue::access::SHOW;
 
 use super::{REALMS, requested_statuses};
+use crate::prelude::*;
 
 const DEFAULT_PAGE_SIZE: usize = 50;
 

@@ -2,18 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Doc, Flag, JsonObject, Number, Text, optional, required, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::config_params::{STRICT, checked};
 use tessera_core::decide::system::settings::{ConfigView, DelConfig, GetConfig, SetConfig, SetDefault};
 use tessera_core::time::time_zone::WallTime;
+
+use crate::prelude::*;
 
 /// Replies with an object that maps each name to `true`.
 fn success_map_reply(names: impl IntoIterator<Item = String>) -> Reply {

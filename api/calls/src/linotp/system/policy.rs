@@ -5,17 +5,7 @@
 use std::sync::Arc;
 
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::{Value, json};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, File, Flag, JsonObject, Number, OneOf, Param, Text, optional, path_param,
-    required, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
+use tessera_api_http::reply::{escape, xml_failure, xml_success};
 use tessera_api_ops::config_params::{STRICT, checked, set_policy_request};
 use tessera_api_ops::doctor::policy_warnings;
 use tessera_api_ops::impact;
@@ -24,7 +14,6 @@ use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
     ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SetPolicy, SortBy,
 };
-use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::{AllowedValues, Definition};
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::{Applicability, Column};
@@ -33,6 +22,8 @@ use tessera_core::policy::{Policy, Scope, nondefault_otp_parameters};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::PolicyName;
 use tessera_proto as proto;
+
+use crate::prelude::*;
 
 /// The columns of a policy, named like LinOTP's configuration entries.
 const FIELDS: [&str; 7] = ["action", "scope", "realm", "user", "time", "client", "active"];

@@ -2,20 +2,13 @@
 //!
 //! Requires permission to read or write the configuration.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Doc, Flag, OneOf, Param, Secret, Text, optional, required, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Message, Reply, ReplyOutcome, Warnings};
+use tessera_api_http::reply::Warnings;
 use tessera_core::decide::system::provider::{
     DelProvider, GetProvider, ProviderParams, ProviderView, SetDefaultProvider, SetProvider, TestProvider,
     TestProviderDraft, config_warnings,
 };
-use tessera_core::decision::Refusal;
-use tessera_core::secret::SecretText;
+
+use crate::prelude::*;
 
 /// A message provider.
 #[derive(Serialize, JsonSchema)]

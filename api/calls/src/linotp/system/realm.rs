@@ -1,17 +1,13 @@
 //! Realms: `setRealm`, `getRealms`, `delRealm`, `changeRealmAliases`, `setDefaultRealm`, `getDefaultRealm`.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, List, Param, Text, optional, required, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::config_params::{STRICT, checked};
 use tessera_core::decide::system::strict::Checked;
 use tessera_core::decide::users::realm::{
     DelRealm, GetDefaultRealm, GetRealms, RealmView, SetDefaultRealm, SetRealm,
 };
 use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
+
+use crate::prelude::*;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "RealmDefinition")]

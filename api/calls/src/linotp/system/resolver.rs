@@ -2,18 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, Param, Text, optional, required, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::config_params::{STRICT, checked};
 use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, GetResolvers, ResolverView, SetResolver,
 };
 
 use super::config::param_map;
+use crate::prelude::*;
 
 /// Parameters of `setResolver` that are common to all resolver types.
 const COMMON_PARAMS: [&str; 4] = ["name", "type", "previous_name", "readonly"];

@@ -1,17 +1,12 @@
 //! The subscription (`getSupportInfo`, `isSupportValid`, `setSupport`) and the node's keys (`setupSecurityModule`).
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, OneOf, Text, optional, required, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, xml_failure, xml_success};
+use tessera_api_http::reply::{xml_failure, xml_success};
 use tessera_api_ops::license_upload::read_license;
 use tessera_core::decide::cluster::security_module::{MODULE_NAME, SetupSecurityModule};
 use tessera_core::decide::system::subscription::{GetSupportInfo, IsSupportValid, SetSupport};
 use tessera_node::keys::key_wrap::WrapMethod;
+
+use crate::prelude::*;
 
 pub(crate) const GET_SUPPORT_INFO: Doc =
     Doc::new("Returns the contents of the subscription file.", &[value::<Members<String>>()]);

@@ -1,18 +1,11 @@
 //! Endpoints for users to change or claim a token. LinOTP's self-service app expects exactly `1` or `true` on success.
 
-use serde_json::{Value, json};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, JsonObject, ONE_SERIAL, Secret, Text, optional, required, value,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassignedToken};
-use tessera_core::decision::Refusal;
 use tessera_core::user::Serial;
 
 use super::SESSION;
+use crate::prelude::*;
 
 const REPLIES: &[Content] = &[value::<JsonObject>()];
 

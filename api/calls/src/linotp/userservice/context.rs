@@ -2,21 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::{Map, Value, json};
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, Flag, JsonObject, Text, bare_json, optional, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, PRODUCT, Reply};
+use serde_json::Map;
+use tessera_api_http::reply::PRODUCT;
 use tessera_api_ops::audit::user_activity::rows_of_session_user;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::directory::user::KnownUser;
 use tessera_core::decide::selfservice::account::{Account, ListTokens, ShowAccount};
 use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
-use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 use tessera_core::user::RealmName;
 use tessera_node::audit::CheckedAuditRow;
@@ -24,6 +16,7 @@ use tessera_node::audit::CheckedAuditRow;
 use super::{SESSION, response};
 use crate::linotp::audit::search;
 use crate::linotp::manage;
+use crate::prelude::*;
 
 pub(crate) const PRE_CONTEXT: Doc = Doc::new(
     "Returns the settings for the self-service login page.",

@@ -1,12 +1,6 @@
 //! `/userservice/enroll`, and the follow-up steps for passkeys and OCRA2 apps.
 
-use serde_json::json;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Doc, JsonObject, ONE_SERIAL, QR_PARAMS, Secret, Text, optional, required, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, image_tag};
+use tessera_api_http::reply::image_tag;
 use tessera_api_ops::enroll_params;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
@@ -14,6 +8,7 @@ use tessera_core::record::TokenType;
 
 use super::SESSION;
 use crate::linotp::admin::init::{self, ReplyFormat};
+use crate::prelude::*;
 
 pub(crate) const ENROLL: Doc = Doc::new("Enrolls a token for the user.", init::INIT.replies)
     .with_params(&[

@@ -1,14 +1,6 @@
 //! `/userservice/login`, `auth` and `logout`.
 
 use data_encoding::BASE32;
-use serde_json::json;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, JsonObject, Secret, TRANSACTION_PARAMS, Text, optional, value, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::Reply;
 use tessera_api_http::selfservice_cookie::{AUTH_COOKIE, LOGIN_COOKIE};
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decide::selfservice::account::ShowAccount;
@@ -18,11 +10,10 @@ use tessera_core::decide::selfservice::verify_factor::{
     PollChallenges, VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep,
 };
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
-use tessera_core::secret::SecretText;
 
 use super::{SESSION, response};
+use crate::prelude::*;
 
 pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one or more steps.", &[value_with_detail::<bool, JsonObject>()])
     .notes("Pass `session` to continue: `serial` issues a challenge, `otp` answers it, and `transactionid` polls for a phone's response. `session` alone polls the pending challenge, or issues one.")

@@ -1,21 +1,13 @@
 //! `/userservice/verify`, and phone activation: `activate_init`, `activate_check_status`, `finishocra2token`.
 
-use serde_json::json;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Doc, JsonObject, ONE_SERIAL, Secret, TRANSACTION_PARAMS, Text, optional, required, value,
-    value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::login::transaction::TransactionStatus;
 use tessera_core::decide::selfservice::verify_factor::{
     PollChallenges, PollResult, VerifyFactor, VerifyPurpose, VerifyStep,
 };
-use tessera_core::decision::Refusal;
 
 use super::{SESSION, response};
 use crate::linotp::validate::{self, check_status};
+use crate::prelude::*;
 
 pub(crate) const VERIFY: Doc = Doc::new(
     "Tests one of the user's tokens.",

@@ -3,15 +3,7 @@
 use std::collections::BTreeMap;
 use std::convert::identity;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::json;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, Flag, Param, QR_PARAMS, Secret, Text, USER, optional, required, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome, status_false_reply};
+use tessera_api_http::reply::status_false_reply;
 use tessera_core::decide::login::validate::{Check, CheckSaml, CheckSerial, SamlVerdict, Verdict};
 use tessera_core::decide::login::yubikey::CheckYubikey;
 
@@ -20,6 +12,7 @@ use super::detail_schema::DetailSchema;
 use super::passkey;
 use super::response::{QrOptions, login_failed, prompt, render, render_as};
 use super::steps::{self, CALLING_STATION_ID, hide_refusal, source};
+use crate::prelude::*;
 
 /// Parameters that have a dedicated request field.
 const RESERVED_PARAMS: [&str; 10] = [

@@ -2,15 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::json;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, Secret, TRANSACTION_PARAMS, Text, USER, optional, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
 
@@ -18,6 +9,7 @@ use super::detail::{fields, merge_fields};
 use super::detail_schema::DetailSchema;
 use super::response::login_failed;
 use super::steps::hide_refusal;
+use crate::prelude::*;
 
 #[derive(JsonSchema)]
 #[schemars(extend("required" = []))]
@@ -52,7 +44,7 @@ struct Token<'a> {
     token_type: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<AnyJson>")]
-    offline_info: Option<&'a serde_json::Value>,
+    offline_info: Option<&'a Value>,
 }
 
 pub(crate) const CHECK_STATUS: Doc = Doc::new(

@@ -1,14 +1,5 @@
 //! `ANY /validate/check_t`: checks a challenge response.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::json;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, Flag, QR_PARAMS, Secret, TRANSACTION_PARAMS, Text, optional, required, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
 
@@ -17,6 +8,7 @@ use super::detail::{Member, fields, merge_fields, verdict_fields};
 use super::detail_schema::DetailSchema;
 use super::response::{QrOptions, login_failed, render};
 use super::steps::{CALLING_STATION_ID, hide_refusal, source};
+use crate::prelude::*;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "TransactionCheck")]

@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
-use serde_json::{Value, json};
-use tessera_api_http::reply::Members;
 use tessera_core::decide::login::detail::{LoginDetail, SuccessDetail};
 use tessera_core::decide::login::offline::OfflineData;
 use tessera_core::decide::login::validate::Verdict;
+
+use crate::prelude::*;
 
 /// The value of a `detail` field.
 #[derive(Serialize)]

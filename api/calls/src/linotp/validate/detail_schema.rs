@@ -2,9 +2,7 @@
 
 #![expect(dead_code, reason = "only used for the schema")]
 
-use schemars::JsonSchema;
-use tessera_api_http::endpoint_doc::JsonObject;
-use tessera_api_http::reply::Members;
+use crate::prelude::*;
 
 /// A challenge, or the details of a result. Token types and upstream servers add further properties.
 #[derive(JsonSchema)]

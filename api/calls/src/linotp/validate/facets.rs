@@ -2,13 +2,9 @@
 
 use http::HeaderValue;
 use http::header::CONTENT_TYPE;
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, bare_with_media_type, path_param};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::login::u2f_facets::TrustedFacets;
+
+use crate::prelude::*;
 
 const MEDIA_TYPE: &str = "application/fido.trusted-apps+json";
 

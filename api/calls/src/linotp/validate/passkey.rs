@@ -1,24 +1,14 @@
 //! Usernameless passkey login: `ANY /validate/initialize`, then `/validate/check` with the browser's assertion. Both
 //! follow privacyIDEA's format.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use serde_json::json;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    Content, Doc, OneOf, Param, Text, bare_json, optional, value_with_detail,
-};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::login::passkey::{
     BeginPasskey, CheckPasskey, PasskeyChallenge, PasskeyVerdict, RelatedOrigins,
 };
-use tessera_core::decision::Refusal;
-use tessera_core::secret::SecretText;
 
 use super::detail::{fields, from_verdict, merge_fields};
 use super::response::login_failed;
 use super::steps::hide_refusal;
+use crate::prelude::*;
 
 /// The prompt shown to the user.
 const MESSAGE: &str = "Please log in with your passkey";

@@ -1,13 +1,11 @@
 //! Endpoints for `qr` and `push` token apps: `/validate/pair`, `accept_transaction` and `reject_transaction`.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, Param, TRANSACTION_PARAMS, Text, required, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, status_false_reply};
+use tessera_api_http::reply::status_false_reply;
 use tessera_core::decide::login::phone_app::{LinotpPushResponse, Pair};
 
 use super::response::login_failed;
 use super::steps::hide_refusal;
+use crate::prelude::*;
 
 pub(crate) const PAIR: Doc =
     Doc::new("Pairs a token with the calling app.", &[value::<bool>(), Content::FalseStatus])

@@ -2,18 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
-use serde_json::Value;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::{
-    self, Members, NO_DETAIL, QR_WIDTH, QrFormat, Reply, ReplyOutcome, image_tag, qr_reply,
-};
+use tessera_api_http::reply::{QR_WIDTH, QrFormat, image_tag, qr_reply};
 use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::validate::Verdict;
 use tessera_core::token::Attribute;
 
 use super::detail;
+use crate::prelude::*;
 
 /// Clients match on this string.
 pub(super) const MULTIPLE_CHALLENGES: &str = "Multiple challenges submitted.";

@@ -3,15 +3,12 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Param, Text, optional};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, plain_page};
+use tessera_api_http::reply::plain_page;
 use tessera_core::context::Request;
 use tessera_core::decide::auth_context::{CallingStation, LoginSource};
 use tessera_core::decide::login::validate::{Check, Verdict};
-use tessera_core::decision::Refusal;
-use tessera_core::secret::SecretText;
+
+use crate::prelude::*;
 
 pub(crate) const CALLING_STATION_ID: Param = optional(
     "calling_station_id",
