@@ -46,7 +46,6 @@ mod import_preview;
 mod invitation;
 mod lenient;
 mod lost_rights;
-pub mod migration;
 mod next_otps;
 mod operation;
 mod policy;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use tessera_proto::UserRef;
+use tessera_proto::migration::ListedUsers;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -135,5 +136,16 @@ impl Client {
         let reply = self.slow_call(reqwest::Method::GET, "/admin/userlist", &parameters).await?;
         let (queried, page) = (reply.queried, reply.page);
         Ok(UserPage { users: reply.into_value()?, queried, page })
+    }
+
+    /// Lists the users of the stored resolver `name` (`/migration/users`). With `type` and the other parameters of a
+    /// resolver in `definition`, lists those of one that is not saved.
+    pub async fn migration_users(
+        &self,
+        name: &str,
+        definition: &[(&str, &str)],
+    ) -> Result<ListedUsers, ClientError> {
+        let parameters = [&[("name", name)], definition].concat();
+        self.slow_call(reqwest::Method::POST, "/migration/users", &parameters).await?.into_value()
     }
 }

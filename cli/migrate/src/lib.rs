@@ -26,7 +26,6 @@ mod privacyidea;
 pub mod report;
 mod rollback;
 mod server_config;
-mod source_token;
 mod token_fields;
 mod trial;
 

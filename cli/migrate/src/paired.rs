@@ -4,17 +4,17 @@ mod linotp;
 mod passkey;
 mod privacyidea;
 
-use tessera_client::migration::MigratedToken;
+use tessera_core::decide::migration::source::SourceToken;
 
 use crate::installation::{Installation, Product};
-use crate::source_token::SourceToken;
+use crate::token_fields::OldToken;
 
 /// Sets the type-specific fields of a token whose common fields are already filled in. On error, returns the reason for
 /// skipping the token.
 pub(crate) fn translate(
-    source: &SourceToken,
+    source: &OldToken,
     installation: &Installation,
-    token: &mut MigratedToken,
+    token: &mut SourceToken,
 ) -> Result<(), String> {
     // For these types, the old server's seed and counter columns are unused or have another meaning.
     token.seed = None;

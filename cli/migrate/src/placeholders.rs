@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use data_encoding::HEXUPPER;
 use sha2::{Digest as _, Sha256};
-use tessera_client::migration::{MigratedOwner, MigratedToken};
+use tessera_core::decide::migration::source::{SourceOwner, SourceToken};
 
 use crate::keys::Key;
 use crate::plan::Plan;
@@ -29,7 +29,7 @@ pub(crate) fn add(key: &Key, plan: &mut Plan) {
     let mut added = Vec::new();
     for (serial, owner, realms) in left_out.chain(narrowed) {
         for realm in each_realm(realms) {
-            let MigratedOwner { resolver, user_id } = owner;
+            let SourceOwner { resolver, user_id } = owner;
             if !covered.contains(&(resolver, user_id, None)) && covered.insert((resolver, user_id, realm)) {
                 let token = placeholder(key, owner, realm);
                 plan.report.entry(Kind::Token, serial).note(format!(
@@ -49,11 +49,11 @@ fn each_realm(realms: &[String]) -> impl Iterator<Item = Option<&String>> {
 }
 
 /// Every run returns the same token. No device has its seed, so enabling it admits no one.
-fn placeholder(key: &Key, owner: &MigratedOwner, realm: Option<&String>) -> MigratedToken {
+fn placeholder(key: &Key, owner: &SourceOwner, realm: Option<&String>) -> SourceToken {
     let identity =
         [owner.resolver.as_str(), owner.user_id.as_str(), realm.map_or("", String::as_str)].join("\0");
     let serial = format!("HOLD{:.16}", HEXUPPER.encode(&Sha256::digest(identity)));
-    MigratedToken {
+    SourceToken {
         seed: Some(key.derive_seed(&serial)),
         serial,
         token_type: "hmac".to_owned(),
@@ -62,6 +62,6 @@ fn placeholder(key: &Key, owner: &MigratedOwner, realm: Option<&String>) -> Migr
         realms: realm.into_iter().cloned().collect(),
         digits: Some(8),
         active: false,
-        ..MigratedToken::default()
+        ..SourceToken::default()
     }
 }

@@ -4,11 +4,14 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
-use tessera_client::migration::{ForeignHash, ListedUsers, MigratedAdmin, MigratedOwner, MigratedToken};
+use tessera_client::migration::ListedUsers;
 use tessera_client::{NewProvider, ProviderType, Secret};
+use tessera_core::algo::foreign_hash::ForeignHash;
 use tessera_core::configuration::fields::ignored_settings::ignored_settings;
 use tessera_core::configuration::fields::transport::{self, SQL_OPTIONS, SQL_UNVERIFIED};
 use tessera_core::configuration::fields::{Presence, by_key, resolver};
+use tessera_core::decide::migration::admins::SourceAdmin;
+use tessera_core::decide::migration::source::{SourceOwner, SourceToken};
 use tessera_core::local_host::is_local;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::{Channel, ResolverKind};
@@ -47,14 +50,14 @@ pub struct Plan {
     pub default_realm: Option<String>,
     pub providers: Vec<NewProvider>,
     pub settings: BTreeMap<String, Setting>,
-    pub tokens: Vec<MigratedToken>,
-    pub admins: Vec<MigratedAdmin>,
+    pub tokens: Vec<SourceToken>,
+    pub admins: Vec<SourceAdmin>,
     pub policies: Policies,
     pub counters: CounterTable,
     pub report: Report,
     pub(crate) is_linotp: bool,
     /// The owners and realms of the tokens that are left out, by serial.
-    pub(crate) affected_owners: BTreeMap<String, (MigratedOwner, Vec<String>)>,
+    pub(crate) affected_owners: BTreeMap<String, (SourceOwner, Vec<String>)>,
     pub(crate) lost_access: Vec<LostAccess>,
 }
 
@@ -100,7 +103,7 @@ pub(crate) struct ProviderDefinition {
 #[derive(Debug)]
 pub(crate) struct LostAccess {
     pub(crate) serial: String,
-    pub(crate) owner: MigratedOwner,
+    pub(crate) owner: SourceOwner,
     pub(crate) realms: Vec<String>,
 }
 
@@ -241,7 +244,7 @@ impl Plan {
             );
             let sign_ins = Logins { users: vec![login.to_owned()], ..Logins::in_realm(ADMIN_REALM) };
             entry.announce(Direction::MayReject, sign_ins);
-            self.admins.push(MigratedAdmin { username: login.to_owned(), password });
+            self.admins.push(SourceAdmin { username: login.to_owned(), password });
         } else {
             entry.mark_left_out("the account has no usable password hash");
         }
@@ -251,7 +254,7 @@ impl Plan {
     pub(crate) fn add_token(
         &mut self,
         row_id: &str,
-        mut token: MigratedToken,
+        mut token: SourceToken,
         translation: Result<(), String>,
     ) {
         let entry = self.report.entry(Kind::Token, &token.serial);
@@ -279,7 +282,7 @@ impl Plan {
     /// Leaves out each token for which `problem` returns a reason.
     pub fn reject_tokens(
         &mut self,
-        mut problem: impl FnMut(&mut MigratedToken, &mut Report) -> Option<String>,
+        mut problem: impl FnMut(&mut SourceToken, &mut Report) -> Option<String>,
     ) {
         self.tokens.retain_mut(|token| {
             let Some(reason) = problem(token, &mut self.report) else { return true };
@@ -341,7 +344,7 @@ impl Plan {
                 remaining.entry((&owner.resolver, &owner.user_id)).or_default().push(&token.realms);
             }
         }
-        for (serial, (owner @ MigratedOwner { resolver, user_id }, realms)) in &self.affected_owners {
+        for (serial, (owner @ SourceOwner { resolver, user_id }, realms)) in &self.affected_owners {
             let has_other_token = remaining.get(&(resolver, user_id)).is_some_and(|others| {
                 realms
                     .iter()

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use tessera_client::migration::MigratedToken;
 use tessera_core::algo::code_list;
+use tessera_core::decide::migration::source::SourceToken;
 
 use crate::database::Database;
 use crate::error::MigrationError;
@@ -41,7 +41,7 @@ impl CounterTable {
     }
 
     /// Returns the statement that deletes a list's TANs except those with `unused_salts`, or `None` if none is used.
-    pub fn delete_used_tans(&self, old: &MigratedToken, unused_salts: &[String]) -> Option<String> {
+    pub fn delete_used_tans(&self, old: &SourceToken, unused_salts: &[String]) -> Option<String> {
         let list = old.seed.as_ref().filter(|_| old.token_type == "tan")?;
         let entries = code_list::entries(list.expose().as_bytes())?;
         // Only hexadecimal text is safe in a statement. A TAN with any other salt is deleted.
@@ -61,7 +61,7 @@ impl CounterTable {
     }
 
     /// Returns the statement that advances the old token to `next_counter`, or `None` if the token is not behind.
-    pub fn advance_sql(&self, old: &MigratedToken, next_counter: u64) -> Option<String> {
+    pub fn advance_sql(&self, old: &SourceToken, next_counter: u64) -> Option<String> {
         if next_counter <= old.usage.next_counter || !TYPES_WITH_COUNTER.contains(&old.token_type.as_str()) {
             return None;
         }

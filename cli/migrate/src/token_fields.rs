@@ -1,17 +1,39 @@
-//! Token fields that LinOTP and privacyIDEA store in the same way.
+//! A token as the old server stores it, and the fields that LinOTP and privacyIDEA store in the same way.
 
 use std::collections::BTreeMap;
 
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use jiff::Timestamp;
 use jiff::tz::Offset;
+use serde_json::Value;
 use tessera_client::Secret;
-use tessera_client::migration::{ForeignHash, MigratedPin, MigratedUsage};
+use tessera_core::algo::foreign_hash::ForeignHash;
+use tessera_core::decide::migration::source::{SourcePin, SourceUsage};
+use zeroize::Zeroizing;
 
 use crate::database::{Database, Row};
 use crate::error::MigrationError;
 use crate::keys::Key;
-use crate::source_token::SourceToken;
+
+/// Has no `Debug`, because most fields can hold secrets.
+pub(crate) struct OldToken {
+    /// The old server's name for the type, in lower case.
+    pub(crate) token_type: String,
+    /// The secret as it was enrolled. For most types this is hexadecimal text.
+    pub(crate) secret: Zeroizing<Vec<u8>>,
+    /// The counter column, unchanged.
+    pub(crate) counter: u64,
+    /// Token information under the old server's keys. Values that privacyIDEA encrypts are decrypted.
+    pub(crate) info: BTreeMap<String, Value>,
+}
+
+impl OldToken {
+    /// Returns an entry of the token information as a string, unless it is missing, null or empty.
+    pub(crate) fn info(&self, key: &str) -> Option<String> {
+        let value = self.info.get(key).filter(|value| !value.is_null())?;
+        Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned)).filter(|text| !text.is_empty())
+    }
+}
 
 /// Returns the realm names of each token, by row ID.
 pub(crate) async fn read_realms(
@@ -32,24 +54,22 @@ pub(crate) async fn read_realms(
     Ok(by_token)
 }
 
-pub(crate) fn pin(stored: &str, salt: &str, key: &Key) -> Result<MigratedPin, String> {
+pub(crate) fn pin(stored: &str, salt: &str, key: &Key) -> Result<SourcePin, String> {
     if let Some(encrypted) = stored.strip_prefix("@@") {
         // LinOTP applies a second layer of hex encoding to `IV:CIPHERTEXT`.
         let encrypted = decode_hex_text(encrypted).unwrap_or_else(|| encrypted.into());
         let pin = key.decrypt_joined(encrypted.expose()).filter(|_| !encrypted.is_empty());
-        return Ok(non_empty(&pin.ok_or("the PIN cannot be decrypted")?)
-            .map_or(MigratedPin::Unset, MigratedPin::Plain));
+        return Ok(
+            non_empty(&pin.ok_or("the PIN cannot be decrypted")?).map_or(SourcePin::Unset, SourcePin::Plain)
+        );
     }
     if stored.starts_with('$') {
-        return Ok(MigratedPin::Hashed(ForeignHash::Crypt {
-            hash: stored.into(),
-            pepper: Secret::default(),
-        }));
+        return Ok(SourcePin::Hashed(ForeignHash::Crypt { hash: stored.into(), pepper: Secret::default() }));
     }
     if stored.is_empty() {
-        return Ok(MigratedPin::Unset);
+        return Ok(SourcePin::Unset);
     }
-    Ok(MigratedPin::Hashed(ForeignHash::SaltedSha256 { salt: salt.to_owned(), digest: stored.into() }))
+    Ok(SourcePin::Hashed(ForeignHash::SaltedSha256 { salt: salt.to_owned(), digest: stored.into() }))
 }
 
 pub(crate) fn non_empty(secret: &str) -> Option<Secret> {
@@ -65,18 +85,18 @@ pub(crate) fn optional_number(row: &Row, column: &str) -> Result<Option<u32>, St
     (!row.text(column).is_empty()).then(|| row.number(column, 0)).transpose()
 }
 
-pub(crate) fn usage(source: &SourceToken, fail_count: u32) -> Result<MigratedUsage, String> {
+pub(crate) fn usage(source: &OldToken, fail_count: u32) -> Result<SourceUsage, String> {
     let count = |key: &str| {
         source.info(key).map(|text| text.parse()).transpose().map_err(|_| format!("{key} is not a number"))
     };
     let round = |text: String| format!("{:.0}", text.parse::<f64>().ok()?).parse().ok();
-    Ok(MigratedUsage {
+    Ok(SourceUsage {
         next_counter: source.counter,
         fail_count,
         time_shift: source.info("timeShift").map_or(Some(0), round).ok_or("timeShift is not a number")?,
         count_auth: count("count_auth")?,
         count_auth_success: count("count_auth_success")?,
-        ..MigratedUsage::default()
+        ..SourceUsage::default()
     })
 }
 

@@ -1,6 +1,6 @@
 //! Announces the tokens that behave differently in Tessera.
 
-use tessera_client::migration::MigratedToken;
+use tessera_core::decide::migration::source::SourceToken;
 
 use crate::plan::Plan;
 use crate::policies::active_text;
@@ -9,7 +9,7 @@ use crate::report::{Direction, Kind, Logins};
 const REMOTE_VERIFICATION: &str = "remote.verify_ssl_certificate";
 
 pub(super) fn announce(plan: &mut Plan) {
-    let uses_tls = |token: &MigratedToken| {
+    let uses_tls = |token: &SourceToken| {
         let url = token.info.get("remote.server").and_then(|url| url.as_str());
         url.is_some_and(|url| url.starts_with("https:"))
     };

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use tessera_client::Secret;
-use tessera_client::migration::{ForeignHash, MigratedOwner, MigratedToken};
+use tessera_core::algo::foreign_hash::ForeignHash;
+use tessera_core::decide::migration::source::{SourceOwner, SourceToken};
 
 use super::admin_names::AdminNames;
 use crate::database::{Database, Row};
@@ -12,8 +13,7 @@ use crate::installation::Installation;
 use crate::paired;
 use crate::plan::Plan;
 use crate::report::Kind;
-use crate::source_token::SourceToken;
-use crate::token_fields::{self, decode_hex_text, non_empty, optional_number, unix_seconds};
+use crate::token_fields::{self, OldToken, decode_hex_text, non_empty, optional_number, unix_seconds};
 
 /// An IV with this value (`:1:` in hex) indicates that the seed column holds a password hash.
 const HASHED_PASSWORD_IV: &str = "3a313a";
@@ -33,18 +33,18 @@ pub(super) async fn read(
     let mut add = |row: Row| {
         let (id, user_id) = (row.text("LinOtpTokenId"), row.text("LinOtpUserid"));
         let resolver = admins.resolver_name(row.text("LinOtpIdResClass"));
-        let mut token = MigratedToken {
+        let mut token = SourceToken {
             serial: row.text("LinOtpTokenSerialnumber").to_owned(),
             token_type: match row.text("LinOtpTokenType") {
                 "" => "hmac".to_owned(),
                 name => name.to_lowercase(),
             },
             description: row.text("LinOtpTokenDesc").to_owned(),
-            owner: (!user_id.is_empty()).then(|| MigratedOwner { resolver, user_id: user_id.to_owned() }),
+            owner: (!user_id.is_empty()).then(|| SourceOwner { resolver, user_id: user_id.to_owned() }),
             realms: realms.remove(id).iter().flatten().map(|realm| admins.realm_name(realm)).collect(),
             active: row.flag("LinOtpIsactive"),
             created_at: unix_seconds(row.text("LinOtpCreationDate")),
-            ..MigratedToken::default()
+            ..SourceToken::default()
         };
         let old_padding_count = installation.keys.tokens.old_padding_count.get();
         let translation = translate(&row, installation, &mut token);
@@ -59,7 +59,7 @@ pub(super) async fn read(
     database.for_each("token", &mut add).await
 }
 
-fn translate(row: &Row, installation: &Installation, token: &mut MigratedToken) -> Result<(), String> {
+fn translate(row: &Row, installation: &Installation, token: &mut SourceToken) -> Result<(), String> {
     let key = &installation.keys.tokens;
     let (iv, mut encrypted) = (row.text("LinOtpKeyIV"), row.text("LinOtpKeyEnc"));
     if iv == HASHED_PASSWORD_IV {
@@ -67,7 +67,7 @@ fn translate(row: &Row, installation: &Installation, token: &mut MigratedToken) 
         token.password_hash = Some(ForeignHash::Crypt { hash, pepper: Secret::default() });
     }
     let seed = key.decrypt(iv, encrypted).ok_or("the seed cannot be decrypted")?;
-    let source = SourceToken {
+    let source = OldToken {
         token_type: token.token_type.clone(),
         secret: seed.as_bytes().to_vec().into(),
         counter: row.number("LinOtpCount", 0)?,

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
-use tessera_client::migration::MigratedToken;
+use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::text::base64url;
 use zeroize::Zeroizing;
 
 use super::passkey::{CREDENTIAL_KEY, Passkey};
-use crate::source_token::SourceToken;
+use crate::token_fields::OldToken;
 
 /// Keys that change with each login, or that belong to an unfinished registration.
 const TRANSIENT_KEYS: [&str; 5] =
@@ -17,11 +17,7 @@ const TRANSIENT_KEYS: [&str; 5] =
 
 type Config = BTreeMap<String, Zeroizing<String>>;
 
-pub(super) fn translate(
-    source: &SourceToken,
-    config: &Config,
-    token: &mut MigratedToken,
-) -> Result<(), String> {
+pub(super) fn translate(source: &OldToken, config: &Config, token: &mut SourceToken) -> Result<(), String> {
     token.info.retain(|key, _| !TRANSIENT_KEYS.contains(&key.as_str()));
     let counter = source.info("counter").map_or(Ok(0), |text| text.parse::<u64>());
     let counter = counter.map_err(|_| "the signature counter is not a number")?;
@@ -38,7 +34,7 @@ pub(super) fn translate(
     }
 }
 
-fn fido2(source: &SourceToken, counter: u64, token: &mut MigratedToken) -> Result<(), String> {
+fn fido2(source: &OldToken, counter: u64, token: &mut SourceToken) -> Result<(), String> {
     // An unfinished registration has no credential. The token can be registered again in Tessera.
     let Some(credential) = source.info(CREDENTIAL_KEY) else { return Ok(()) };
     let mut details: Map<String, Value> =
@@ -51,7 +47,7 @@ fn fido2(source: &SourceToken, counter: u64, token: &mut MigratedToken) -> Resul
     Passkey { id, public_key, rp_id, counter, details }.store(token)
 }
 
-fn phone(source: &SourceToken, config: &Config, token: &mut MigratedToken) -> Result<(), String> {
+fn phone(source: &OldToken, config: &Config, token: &mut SourceToken) -> Result<(), String> {
     if matches!(source.info("state").as_deref(), None | Some("initialized" | "pairing_url_sent" | "unpaired"))
     {
         let state = if source.token_type == "qr" { "pairing_url_sent" } else { "unpaired" };

@@ -4,8 +4,8 @@
 //! signed; the credential ID and the public key identify the token.
 
 use serde_json::{Map, Value};
-use tessera_client::migration::MigratedToken;
 use tessera_core::algo::webauthn::Algorithm;
+use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::record::CREDENTIAL_ID;
 use tessera_core::text::base64url;
 
@@ -23,7 +23,7 @@ pub(super) struct Passkey {
 }
 
 impl Passkey {
-    pub(super) fn store(self, token: &mut MigratedToken) -> Result<(), String> {
+    pub(super) fn store(self, token: &mut SourceToken) -> Result<(), String> {
         let Self { id, public_key, rp_id, counter, mut details } = self;
         if id.is_empty() || rp_id.is_empty() {
             return Err("the passkey has no credential ID or relying party ID".to_owned());
@@ -77,7 +77,7 @@ mod tests {
                 counter: 7,
                 details: Map::new(),
             };
-            assert_eq!(passkey.store(&mut MigratedToken::default()).is_ok(), is_supported, "{head}");
+            assert_eq!(passkey.store(&mut SourceToken::default()).is_ok(), is_supported, "{head}");
         }
     }
 }

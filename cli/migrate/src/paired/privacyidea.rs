@@ -3,15 +3,15 @@
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 use serde_json::Map;
 use tessera_client::Secret;
-use tessera_client::migration::MigratedToken;
 use tessera_core::algo::code_list::{self, CODES_MAX};
 use tessera_core::algo::rsa::{PhoneKey, SigningKey};
+use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::text::base64url;
 use uuid::Uuid;
 use zeroize::Zeroizing;
 
 use super::passkey::Passkey;
-use crate::source_token::SourceToken;
+use crate::token_fields::OldToken;
 
 /// Each unused TAN has a token info key with this prefix.
 const TAN_PREFIX: &str = "tan.tan";
@@ -35,7 +35,7 @@ const DROPPED_KEYS: &[&str] = &[
     "credential_id_hash",
 ];
 
-pub(super) fn translate(source: &SourceToken, token: &mut MigratedToken) -> Result<(), String> {
+pub(super) fn translate(source: &OldToken, token: &mut SourceToken) -> Result<(), String> {
     token.info.retain(|key, _| !DROPPED_KEYS.contains(&key.as_str()) && !key.starts_with(TAN_PREFIX));
     match source.token_type.as_str() {
         "webauthn" | "passkey" => {
@@ -47,7 +47,7 @@ pub(super) fn translate(source: &SourceToken, token: &mut MigratedToken) -> Resu
     }
 }
 
-fn passkey(source: &SourceToken) -> Option<Passkey> {
+fn passkey(source: &OldToken) -> Option<Passkey> {
     // The seed column holds the credential ID, which `passkey` and `webauthn` tokens encode differently.
     let id = std::str::from_utf8(&source.secret).ok()?;
     let is_passkey = source.token_type == "passkey";
@@ -68,7 +68,7 @@ fn passkey(source: &SourceToken) -> Option<Passkey> {
 
 /// Converts a push token. The phone has pinned a server key that is specific to this token. That key becomes the
 /// token's seed, so that it is stored encrypted.
-fn push(source: &SourceToken, token: &mut MigratedToken) -> Result<(), String> {
+fn push(source: &OldToken, token: &mut SourceToken) -> Result<(), String> {
     let phone_key = pem_body(source, PHONE_KEY);
     if !PhoneKey::new(&phone_key).is_usable() {
         return Err("the phone's key is not an RSA key of at least 2048 bits".to_owned());
@@ -86,12 +86,12 @@ fn push(source: &SourceToken, token: &mut MigratedToken) -> Result<(), String> {
 }
 
 /// Returns a key's base64 text without PEM headers and line breaks.
-fn pem_body(source: &SourceToken, key: &str) -> Zeroizing<String> {
+fn pem_body(source: &OldToken, key: &str) -> Zeroizing<String> {
     let pem = Zeroizing::new(source.info(key).unwrap_or_default());
     Zeroizing::new(pem.lines().filter(|line| !line.starts_with("-----")).collect())
 }
 
-fn tan(source: &SourceToken, token: &mut MigratedToken) -> Result<(), String> {
+fn tan(source: &OldToken, token: &mut SourceToken) -> Result<(), String> {
     let keys = source.info.keys().filter(|key| key.starts_with(TAN_PREFIX));
     let list = code_list::from_entries(keys.filter_map(|key| source.info(key)));
     if code_list::entries(list.expose().as_bytes()).is_none() {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_client::Secret;
-use tessera_client::migration::MigratedToken;
+use tessera_core::decide::migration::source::SourceToken;
 
 use crate::database::Row;
 use crate::names::split_list;
@@ -36,7 +36,7 @@ pub(super) fn announce(policies: &[Row], plan: &mut Plan) {
 }
 
 fn failure_counting(plan: &mut Plan) {
-    let is_near_lock = |token: &&MigratedToken| {
+    let is_near_lock = |token: &&SourceToken| {
         let left = token.fail_count_max.map(|limit| limit.saturating_sub(token.usage.fail_count));
         token.active && left.is_some_and(|left| (1..=FEW_ATTEMPTS).contains(&left))
     };
@@ -128,20 +128,20 @@ fn unusable_phones(policies: &[Row], plan: &mut Plan) {
 
 #[cfg(test)]
 mod tests {
-    use tessera_client::migration::MigratedOwner;
+    use tessera_core::decide::migration::source::SourceOwner;
 
     use super::*;
     use crate::plan::LostAccess;
 
     #[test]
     fn a_token_that_leaves_a_realm_affects_its_owners_other_tokens_there() {
-        let owner = |id: &str| MigratedOwner { resolver: "staff".to_owned(), user_id: id.to_owned() };
+        let owner = |id: &str| SourceOwner { resolver: "staff".to_owned(), user_id: id.to_owned() };
         for (user, realm, is_affected) in [("1", "desk", true), ("2", "desk", false), ("1", "uni", false)] {
-            let other = MigratedToken {
+            let other = SourceToken {
                 owner: Some(owner(user)),
                 realms: vec![realm.to_owned()],
                 active: true,
-                ..MigratedToken::default()
+                ..SourceToken::default()
             };
             let lost =
                 LostAccess { serial: "P".to_owned(), owner: owner("1"), realms: vec!["desk".to_owned()] };
@@ -161,11 +161,11 @@ mod tests {
         for (action, active, is_loss) in
             [("push_wait=9", false, true), ("push_wait=9", true, false), ("passthru", false, false)]
         {
-            let token = MigratedToken {
+            let token = SourceToken {
                 serial: "P".to_owned(),
                 token_type: "push".to_owned(),
                 active,
-                ..MigratedToken::default()
+                ..SourceToken::default()
             };
             let mut plan = Plan { tokens: vec![token], ..Plan::default() };
             announce(&[Row::from_cells(&[("active", "1"), ("action", action)])], &mut plan);

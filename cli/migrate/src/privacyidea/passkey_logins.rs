@@ -1,6 +1,6 @@
 //! Announces how logins with passkeys differ.
 
-use tessera_client::migration::MigratedToken;
+use tessera_core::decide::migration::source::SourceToken;
 
 use crate::database::Row;
 use crate::report::{Direction, Entry, Logins};
@@ -18,7 +18,7 @@ impl PasskeyLogins {
         Self { default_realm, includes_webauthn: policies.iter().any(is_usernameless) }
     }
 
-    pub(super) fn announce(&self, old_type: &str, token: &MigratedToken, entry: &mut Entry) {
+    pub(super) fn announce(&self, old_type: &str, token: &SourceToken, entry: &mut Entry) {
         let is_passkey = old_type == "passkey";
         if !token.active
             || token.owner.is_none()
@@ -47,7 +47,7 @@ impl PasskeyLogins {
 
 #[cfg(test)]
 mod tests {
-    use tessera_client::migration::MigratedOwner;
+    use tessera_core::decide::migration::source::SourceOwner;
 
     use super::*;
 
@@ -59,13 +59,9 @@ mod tests {
             ("webauthn", "", "lab", false),
             ("webauthn", "webauthn_usernameless_authn", "lab", true),
         ] {
-            let owner = Some(MigratedOwner { resolver: "staff".to_owned(), user_id: "1".to_owned() });
-            let token = MigratedToken {
-                active: true,
-                owner,
-                realms: vec![realm.to_owned()],
-                ..MigratedToken::default()
-            };
+            let owner = Some(SourceOwner { resolver: "staff".to_owned(), user_id: "1".to_owned() });
+            let token =
+                SourceToken { active: true, owner, realms: vec![realm.to_owned()], ..SourceToken::default() };
             let (policy, mut entry) =
                 (Row::from_cells(&[("active", "1"), ("action", action)]), Entry::default());
             PasskeyLogins::new(&[policy], Some("office".to_owned())).announce(old_type, &token, &mut entry);

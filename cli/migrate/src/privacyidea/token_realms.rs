@@ -1,6 +1,6 @@
 //! Decides the realms of an assigned token. In Tessera, the owner can log in to each of them under that realm's policies.
 
-use tessera_client::migration::MigratedToken;
+use tessera_core::decide::migration::source::SourceToken;
 
 use super::directory::Directory;
 use crate::database::{Database, Row};
@@ -58,7 +58,7 @@ impl<'a> TokenRealms<'a> {
     /// Keeps the realms in which a login with the token means the same as before. `home` is the owner's realm.
     pub(super) fn restrict(
         &self,
-        token: &mut MigratedToken,
+        token: &mut SourceToken,
         home: Option<&str>,
         entry: &mut Entry,
     ) -> Option<LostAccess> {

@@ -1,15 +1,14 @@
 //! Translates the states and limits that decide whether a privacyIDEA token is usable.
 
 use jiff::Timestamp;
-use tessera_client::migration::MigratedToken;
+use tessera_core::decide::migration::source::SourceToken;
 
 use super::servers::Servers;
 use super::settings::{filled, lock_seconds};
 use crate::database::{Row, is_true};
 use crate::installation::Installation;
 use crate::report::{Direction, Entry, Logins};
-use crate::source_token::SourceToken;
-use crate::token_fields::timestamp;
+use crate::token_fields::{OldToken, timestamp};
 
 pub(super) fn is_enrolled(row: &Row) -> bool {
     matches!(row.text("rollout_state"), "" | "enrolled")
@@ -17,10 +16,10 @@ pub(super) fn is_enrolled(row: &Row) -> bool {
 
 pub(super) fn translate(
     row: &Row,
-    source: &SourceToken,
+    source: &OldToken,
     installation: &Installation,
     servers: &Servers,
-    token: &mut MigratedToken,
+    token: &mut SourceToken,
     entry: &mut Entry,
 ) {
     let mut differences = Vec::new();
@@ -60,7 +59,7 @@ pub(super) fn translate(
     }
 }
 
-fn limit_differences(source: &SourceToken, installation: &Installation) -> Vec<(Direction, &'static str)> {
+fn limit_differences(source: &OldToken, installation: &Installation) -> Vec<(Direction, &'static str)> {
     let values = |keys: [&str; 2]| keys.map(|key| source.info(key)).into_iter().flatten();
     let mut differences = Vec::new();
     if values(["validity_period_start", "validity_period_end"]).any(|date| date.parse::<Timestamp>().is_err())
@@ -87,11 +86,7 @@ fn limit_differences(source: &SourceToken, installation: &Installation) -> Vec<(
 }
 
 /// Returns the reason why the server that checks the token's OTPs may be unusable from Tessera.
-fn server_problem(
-    source: &SourceToken,
-    installation: &Installation,
-    servers: &Servers,
-) -> Option<&'static str> {
+fn server_problem(source: &OldToken, installation: &Installation, servers: &Servers) -> Option<&'static str> {
     match source.token_type.as_str() {
         "yubico" if filled(installation, "yubico.id").is_none() => {
             Some("the old server used its built-in Yubico account; set yubico.id and yubico.secret")

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
-use tessera_client::migration::{MigratedOwner, MigratedToken};
+use tessera_core::decide::migration::source::{SourceOwner, SourceToken};
 use tessera_core::time::validity_date::parse_validity;
 
 use super::directory::Directory;
@@ -21,8 +21,9 @@ use crate::names::resolver_name;
 use crate::paired;
 use crate::plan::{LostAccess, Plan};
 use crate::report::{Direction, Kind, Logins};
-use crate::source_token::SourceToken;
-use crate::token_fields::{self, decode_hex_text, non_empty, optional_number, timestamp, unix_seconds};
+use crate::token_fields::{
+    self, OldToken, decode_hex_text, non_empty, optional_number, timestamp, unix_seconds,
+};
 
 /// Token info keys to omit, because their values are sent in another field or only matter to privacyIDEA's own
 /// bookkeeping.
@@ -53,7 +54,7 @@ struct InfoRow {
 
 struct OwnerRow {
     id: u64,
-    owner: MigratedOwner,
+    owner: SourceOwner,
     realm: Option<String>,
 }
 
@@ -70,7 +71,7 @@ async fn read_owners(
         let list = owners.entry(row.text("token_id").to_owned()).or_insert_with(|| Vec::with_capacity(1));
         list.push(OwnerRow {
             id: row.text("id").parse().unwrap_or(0),
-            owner: MigratedOwner { resolver: resolver_name(row.text("resolver")), user_id },
+            owner: SourceOwner { resolver: resolver_name(row.text("resolver")), user_id },
             realm: realm.map(|realm| realm.text("name").to_lowercase()),
         });
         list.sort_by_key(|owner| owner.id);
@@ -125,13 +126,13 @@ pub(super) async fn read(
         {
             entry.translate_to(new_type);
         }
-        let mut token = MigratedToken {
+        let mut token = SourceToken {
             serial: row.text("serial").to_owned(),
             description: row.text("description").to_owned(),
             owner,
             realms: realms.remove(id).unwrap_or_default(),
             active: row.flag("active") && !is_revoked,
-            ..MigratedToken::default()
+            ..SourceToken::default()
         };
         plan.lost_access.extend(token_realms.restrict(&mut token, home.as_deref(), entry));
         forbidden.disable(old_type, &mut token, entry);
@@ -152,8 +153,8 @@ fn read_columns(
     row: &Row,
     info: Vec<InfoRow>,
     installation: &Installation,
-    token: &mut MigratedToken,
-) -> Result<SourceToken, String> {
+    token: &mut SourceToken,
+) -> Result<OldToken, String> {
     let (key, old_type) = (&installation.keys.tokens, row.text("tokentype").to_lowercase());
     token.token_type =
         tessera_type(&old_type).ok_or_else(|| format!("Tessera has no token type {old_type}"))?.to_owned();
@@ -162,7 +163,7 @@ fn read_columns(
         return Err(format!("the enrollment is not finished ({})", row.text("rollout_state")));
     }
     let seed = key.decrypt(row.text("key_iv"), row.text("key_enc")).ok_or("the seed cannot be decrypted")?;
-    let mut source = SourceToken {
+    let mut source = OldToken {
         token_type: old_type,
         secret: seed.as_bytes().to_vec().into(),
         counter: row.number("count", 0)?,
@@ -212,10 +213,10 @@ fn convert_info(key: &str, value: &str) -> Result<String, String> {
 }
 
 fn translate_type(
-    source: &SourceToken,
+    source: &OldToken,
     installation: &Installation,
     servers: &Servers,
-    token: &mut MigratedToken,
+    token: &mut SourceToken,
 ) -> Result<(), String> {
     match source.token_type.as_str() {
         "webauthn" | "passkey" | "push" | "edupush" | "tan" | "u2f" => {

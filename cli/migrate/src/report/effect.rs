@@ -3,7 +3,7 @@
 use std::fmt;
 
 use serde_json::{Value, json};
-use tessera_client::migration::MigratedOwner;
+use tessera_core::decide::migration::source::SourceOwner;
 use tessera_core::policy::PolicyFields;
 
 /// How Tessera's verdict may differ from that of the old server.
@@ -64,7 +64,7 @@ impl Logins {
         Self { resolvers: vec![resolver.to_owned()], ..Self::all() }
     }
 
-    pub fn with_token(serial: &str, owner: Option<&MigratedOwner>) -> Self {
+    pub fn with_token(serial: &str, owner: Option<&SourceOwner>) -> Self {
         let user_ids = owner.iter().map(|owner| owner.user_id.clone()).collect();
         Self { serials: vec![serial.to_owned()], user_ids, ..Self::all() }
     }

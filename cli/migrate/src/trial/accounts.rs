@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use tessera_client::migration::MigratedToken;
+use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::decision::Stop;
 use tessera_core::decision::facts::{Answer, Question};
 use tessera_core::policy::{Directory, Identity};
@@ -33,7 +33,7 @@ pub(super) struct TokenShape {
 }
 
 impl TokenShape {
-    fn of(token: &MigratedToken) -> Self {
+    fn of(token: &SourceToken) -> Self {
         let limits = ["count_auth_max", "count_auth_success_max", "validity_period_end"];
         let is_limited = limits.iter().any(|key| token.info.contains_key(*key));
         Self { realms: token.realms.clone(), is_active: token.active, is_limited }

@@ -7,7 +7,8 @@ use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
 use tessera_client::Client;
-use tessera_client::migration::{MigratedToken, TokenChange, TokenOrigin};
+use tessera_client::migration::{TokenChange, TokenOrigin};
+use tessera_core::decide::migration::source::SourceToken;
 
 use super::batches;
 use super::clients::{self, APPLICATION};
@@ -61,7 +62,7 @@ impl Back {
 }
 
 /// Describes the changes that the operator has to repeat on the old server.
-fn manual_step(token: &TokenChange, old: Option<&MigratedToken>) -> Option<String> {
+fn manual_step(token: &TokenChange, old: Option<&SourceToken>) -> Option<String> {
     let old = match (token.origin, old) {
         (TokenOrigin::Migrated, Some(old)) if !token.reenrolled => old,
         (TokenOrigin::Deleted, _) => return old.map(|_| "deleted in Tessera".to_owned()),

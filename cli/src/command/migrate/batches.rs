@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 use tessera_client::migration::ListMigrationChanges;
+use tessera_core::decide::migration::source::SourceToken;
 
-use tessera_client::migration::{MigratedToken, TokenChange};
+use tessera_client::migration::TokenChange;
 use tessera_client::{Client, ClientError};
 
 use crate::exit::is_transient;
@@ -16,8 +17,8 @@ const ATTEMPTS_MAX: u32 = 10;
 /// Calls `send` for each batch and shows a progress bar. A batch is retried during a leader change.
 pub(super) async fn send_all<T>(
     label: &str,
-    tokens: &[MigratedToken],
-    send: impl AsyncFn(&[MigratedToken]) -> Result<Vec<T>, ClientError>,
+    tokens: &[SourceToken],
+    send: impl AsyncFn(&[SourceToken]) -> Result<Vec<T>, ClientError>,
 ) -> anyhow::Result<Vec<T>> {
     let mut results = Vec::with_capacity(tokens.len());
     for batch in tokens.chunks(BATCH_LEN) {

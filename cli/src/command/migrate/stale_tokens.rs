@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use tessera_client::migration::{MigratedToken, TokenChange, TokenOrigin};
+use tessera_client::migration::{TokenChange, TokenOrigin};
 use tessera_client::{Client, ClientError, TokenSelector};
+use tessera_core::decide::migration::source::SourceToken;
 use tessera_migrate::Plan;
 use tessera_migrate::report::{Direction, Kind, Logins};
 
@@ -12,7 +13,7 @@ use super::earlier_runs::EarlierRuns;
 use super::removed::Removed;
 
 /// Returns the migrated tokens that are no longer among the old server's `tokens`.
-pub(super) async fn find(client: &Client, tokens: &[MigratedToken]) -> Result<Vec<TokenChange>, ClientError> {
+pub(super) async fn find(client: &Client, tokens: &[SourceToken]) -> Result<Vec<TokenChange>, ClientError> {
     let current: BTreeSet<&str> = tokens.iter().map(|token| token.serial.as_str()).collect();
     let mut stale = Vec::new();
     let collect = |token: TokenChange| {

@@ -9,8 +9,7 @@ use tessera_client::migration::GetMigrationStatus;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use tessera_client::migration::{
-    BATCH_LEN_MAX, MigrateAdmins, MigratePolicies, MigrateTokens, MigrationOutcome, MigrationResult,
-    RecordAuditExport,
+    MigrateAdmins, MigratePolicies, MigrateTokens, MigrationOutcome, MigrationResult, RecordAuditExport,
 };
 use tessera_client::{Client, Policy, PolicyFilter, ShowRequest};
 use tessera_core::record::CREDENTIAL_ID;
@@ -28,6 +27,8 @@ use super::{batches, configuration, conflicts, logins, portal, providers, stale_
 use crate::output::{self, Format};
 
 const LISTED_LOSSES_MAX: usize = 30;
+/// The most administrators that the server takes in one call.
+const BATCH_LEN_MAX: usize = 500;
 
 #[derive(Args, Debug)]
 pub(crate) struct Transfer {

@@ -1,6 +1,6 @@
 //! `migration/admins`: creates local administrators with their old password hashes.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::fields::fingerprint;
 use super::outcome::{Outcome, finish_batch};
@@ -15,7 +15,7 @@ use crate::record::{AdminV1, Key, MigratedItemV1, key};
 use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::secret::Purpose;
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SourceAdmin {
     pub username: String,

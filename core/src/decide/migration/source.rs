@@ -2,23 +2,24 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
+use tessera_proto::secret::{plain, plain_if_set};
 
 use crate::algo::foreign_hash::ForeignHash;
 use crate::secret::SecretText;
 
-#[derive(Clone, Default, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SourceToken {
     pub serial: String,
     pub token_type: String,
     pub description: String,
-    #[serde(deserialize_with = "non_empty_secret")]
+    #[serde(serialize_with = "plain_if_set", deserialize_with = "non_empty_secret")]
     pub seed: Option<SecretText>,
     /// Replaces `seed` for a `pw` token whose password is hashed.
     pub password_hash: Option<ForeignHash>,
-    #[serde(deserialize_with = "non_empty_secret")]
+    #[serde(serialize_with = "plain_if_set", deserialize_with = "non_empty_secret")]
     pub device_pin: Option<SecretText>,
     pub pin: SourcePin,
     pub owner: Option<SourceOwner>,
@@ -51,7 +52,7 @@ impl SourceToken {
     }
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SourcePin {
     #[default]
@@ -61,7 +62,7 @@ pub enum SourcePin {
     Hashed(ForeignHash),
 }
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SourceOwner {
     /// The resolver's name, without its class.
@@ -70,7 +71,7 @@ pub struct SourceOwner {
 }
 
 /// The fields of [`crate::record::UsageV1`] that a migration sets. Times are in Unix seconds.
-#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SourceUsage {
     pub next_counter: u64,

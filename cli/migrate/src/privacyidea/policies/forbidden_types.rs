@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tessera_client::migration::MigratedToken;
+use tessera_core::decide::migration::source::SourceToken;
 
 use super::name_lists::is_unrestricted;
 use super::old_server::OldServer;
@@ -30,7 +30,7 @@ impl ForbiddenTypes {
         Self(forbidden.into())
     }
 
-    pub(crate) fn disable(&self, old_type: &str, token: &mut MigratedToken, entry: &mut Entry) {
+    pub(crate) fn disable(&self, old_type: &str, token: &mut SourceToken, entry: &mut Entry) {
         if token.active
             && self
                 .0
