@@ -1,6 +1,6 @@
 //! The client's error type. No variant ever contains a password, PIN, OTP or cookie.
 
-use crate::error_kind::ErrorKind;
+use tessera_proto::ErrorKind;
 
 /// An error from building a client or making a request.
 #[derive(Debug, thiserror::Error)]
@@ -122,8 +122,8 @@ impl ClientError {
     /// Returns the class of the error, if it is known.
     pub fn kind(&self) -> Option<ErrorKind> {
         match self {
-            Self::Api { kind, code, .. } => kind.or_else(|| ErrorKind::from_code(*code)),
-            Self::Status { code } => ErrorKind::from_status(*code),
+            Self::Api { kind, code, .. } => kind.or_else(|| kind_of_code(*code)),
+            Self::Status { code } => kind_of_status(*code),
             Self::NotAuthenticated { .. } => Some(ErrorKind::Unauthenticated),
             Self::OtpRequired { .. } => Some(ErrorKind::SecondFactorRequired),
             Self::Connect { .. } | Self::Timeout { .. } | Self::Broken { .. } => Some(ErrorKind::Unavailable),
@@ -150,4 +150,29 @@ impl ClientError {
     pub(crate) fn bad_reply(path: &str, reason: &'static str) -> Self {
         Self::BadReply { path: path.to_owned(), reason }
     }
+}
+
+/// Classifies a LinOTP error code, for servers that send no kind.
+const fn kind_of_code(code: i64) -> Option<ErrorKind> {
+    Some(match code {
+        77 | 344 | 905 | 1101 | 1212 | 1610 | 8888 | 9876 => ErrorKind::Invalid,
+        410..=413 => ErrorKind::Denied,
+        1102 | 1112 => ErrorKind::NotFound,
+        10 | 1200 | 1901 => ErrorKind::Conflict,
+        _ => return None,
+    })
+}
+
+const fn kind_of_status(status: u16) -> Option<ErrorKind> {
+    Some(match status {
+        400 | 405 => ErrorKind::Invalid,
+        403 => ErrorKind::Denied,
+        404 => ErrorKind::NotFound,
+        413 => ErrorKind::TooLarge,
+        422 => ErrorKind::Conflict,
+        429 => ErrorKind::RateLimited,
+        500 => ErrorKind::Internal,
+        502..=504 => ErrorKind::Unavailable,
+        _ => return None,
+    })
 }

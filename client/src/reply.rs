@@ -4,9 +4,9 @@ use reqwest::header::HeaderMap;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use tessera_proto::ErrorKind;
 
 use crate::error::ClientError;
-use crate::error_kind::ErrorKind;
 use crate::lenient;
 
 /// The header that names the cause if a node could not serve a request, such as `no_quorum`.
@@ -86,7 +86,7 @@ pub(crate) struct ErrorBody {
 impl From<ErrorBody> for ClientError {
     fn from(ErrorBody { code, message, kind, parameter }: ErrorBody) -> Self {
         let parameter = Some(parameter).filter(|name| !name.is_empty());
-        Self::Api { code, message, kind: ErrorKind::from_name(&kind), parameter }
+        Self::Api { code, message, kind: ErrorKind::named(&kind), parameter }
     }
 }
 

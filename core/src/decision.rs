@@ -4,7 +4,6 @@
 //! The answers come back as [`facts`], in which [`availability`] keeps an outage apart from a "no".
 
 pub mod availability;
-mod error_kind;
 pub mod facts;
 pub mod reservation;
 pub(crate) mod upstream_reply;
@@ -12,9 +11,9 @@ pub mod upstream_request;
 
 use std::collections::BTreeSet;
 
+pub use tessera_proto::ErrorKind;
 use tessera_texts::{Text, text};
 
-pub use self::error_kind::ErrorKind;
 use self::facts::Question;
 use crate::algo::seed::SeedError;
 use crate::message::OutgoingMessage;
