@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::backup::Download;
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::lenient;
 use crate::transport::Request;
 
 /// Filters, sort order and pagination for an audit log query.
@@ -28,43 +27,30 @@ pub struct AuditRecord {
     /// The row's sequence number.
     pub id: u64,
     /// Time of the request, in UTC.
-    #[serde(deserialize_with = "lenient::string")]
     pub timestamp: String,
     /// Path of the request without the leading slash.
-    #[serde(deserialize_with = "lenient::string")]
     pub action: String,
     /// Whether the request succeeded.
-    #[serde(deserialize_with = "lenient::flag")]
     pub success: bool,
     /// Serials of the affected tokens.
-    #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
     /// Types of the affected tokens.
-    #[serde(deserialize_with = "lenient::string")]
     pub token_type: String,
     /// Login name of the affected user.
-    #[serde(deserialize_with = "lenient::string")]
     pub user: String,
     /// The user's realm.
-    #[serde(deserialize_with = "lenient::string")]
     pub realm: String,
     /// The administrator who made the request.
-    #[serde(deserialize_with = "lenient::string")]
     pub administrator: String,
     /// Reason codes and changed fields.
-    #[serde(deserialize_with = "lenient::string")]
     pub action_detail: String,
     /// Additional free-form information.
-    #[serde(deserialize_with = "lenient::string")]
     pub info: String,
     /// The node that handled the request.
-    #[serde(deserialize_with = "lenient::string")]
     pub linotp_server: String,
     /// The client's address.
-    #[serde(deserialize_with = "lenient::string")]
     pub client: String,
     /// Whether the row passed the integrity check.
-    #[serde(deserialize_with = "lenient::flag")]
     pub signature_check: bool,
 }
 
@@ -85,7 +71,7 @@ impl Client {
         let order = if query.ascending { "asc" } else { "desc" };
         let mut parameters = vec![("page", page.as_str()), ("pageSize", &size), ("sortOrder", order)];
         parameters.extend(query.filters.iter().map(|(name, pattern)| (name.as_str(), pattern.as_str())));
-        self.get("/api/v2/auditlog/", &parameters).await?.into_value()
+        self.get("/api/v2/auditlog/", &parameters).await?.into_lenient()
     }
 
     /// Exports the audit log from row `from` onwards, including hashes and signatures, as one JSON object per

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -11,8 +11,7 @@ use crate::lenient;
 impl Client {
     /// Returns all configuration entries. Encrypted values are returned as ciphertext.
     pub async fn config(&self) -> Result<BTreeMap<String, String>, ClientError> {
-        let entries: Map<String, Value> = self.get("/system/getConfig", &[]).await?.into_value()?;
-        Ok(entries.iter().map(|(key, value)| (key.clone(), lenient::to_string(value))).collect())
+        self.get("/system/getConfig", &[]).await?.into_lenient()
     }
 
     /// Returns one configuration entry, or `None` if it is not set.

@@ -16,28 +16,20 @@ use crate::reply::{ErrorBody, Reply};
 #[serde(default)]
 pub struct Policy {
     /// The policy name: letters, digits and `_`.
-    #[serde(deserialize_with = "lenient::string")]
     pub name: String,
     /// The area that the policy governs, such as `authentication`.
-    #[serde(deserialize_with = "lenient::string")]
     pub scope: String,
     /// The comma-separated actions that the policy sets.
-    #[serde(deserialize_with = "lenient::string")]
     pub action: String,
     /// The realms that the policy applies to.
-    #[serde(deserialize_with = "lenient::string")]
     pub realm: String,
     /// The users that the policy applies to.
-    #[serde(deserialize_with = "lenient::string")]
     pub user: String,
     /// The client addresses that the policy applies to.
-    #[serde(deserialize_with = "lenient::string")]
     pub client: String,
     /// The times at which the policy applies.
-    #[serde(deserialize_with = "lenient::string")]
     pub time: String,
     /// False if the policy is disabled.
-    #[serde(deserialize_with = "lenient::flag")]
     pub active: bool,
 }
 
@@ -126,7 +118,7 @@ impl PolicyFilter {
 impl Client {
     /// Lists policies, sorted by name (`/system/getPolicy`).
     pub async fn list_policies(&self, filter: &PolicyFilter) -> Result<Vec<Policy>, ClientError> {
-        Ok(policies(self.get("/system/getPolicy", &filter.parameters()).await?.into_value()?))
+        Ok(policies(self.get("/system/getPolicy", &filter.parameters()).await?.into_lenient()?))
     }
 
     /// Exports policies in the format that [`Self::import_policies`] reads (`/system/getPolicy` with
@@ -207,7 +199,7 @@ impl Client {
         // If the server rejects the request before reading the file, it returns the usual JSON error.
         let reply: Option<Value> = serde_json::from_str(&text).ok();
         let error: Option<ErrorBody> =
-            reply.and_then(|reply| serde_json::from_value(reply.pointer("/result/error")?.clone()).ok());
+            reply.and_then(|reply| lenient::read(reply.pointer("/result/error")?.clone()).ok());
         if let Some(error) = error {
             return Err(error.into());
         }
@@ -227,10 +219,8 @@ pub struct ExplainedPolicy {
     /// The policy that was evaluated.
     pub policy: Policy,
     /// Whether the policy applies.
-    #[serde(deserialize_with = "lenient::flag")]
     pub counts: bool,
     /// Why the policy does or does not apply.
-    #[serde(deserialize_with = "lenient::string")]
     pub reason: String,
 }
 
@@ -249,23 +239,23 @@ impl Client {
         let logins = logins
             .map_or(Ok(Vec::new()), Vec::<ExpectedLogin>::deserialize)
             .map_err(|_| ClientError::bad_reply(path, "unexpected `detail.logins`"))?;
-        Ok((reply.into_value()?, logins))
+        Ok((reply.into_lenient()?, logins))
     }
 }
 
 fn parse_answer(reply: Reply) -> Result<PolicyAnswer, ClientError> {
     #[derive(Deserialize)]
     struct Answer {
-        #[serde(default, deserialize_with = "lenient::flag")]
+        #[serde(default)]
         allowed: bool,
         #[serde(default)]
         policy: Value,
     }
-    let Answer { allowed, policy } = reply.into_value()?;
+    let Answer { allowed, policy } = reply.into_lenient()?;
     if let Value::String(note) = policy {
         return Ok(PolicyAnswer { allowed, policies: Vec::new(), note: Some(note) });
     }
-    let by_name = serde_json::from_value(policy).unwrap_or_default();
+    let by_name = lenient::read(policy).unwrap_or_default();
     Ok(PolicyAnswer { allowed, policies: policies(by_name), note: None })
 }
 

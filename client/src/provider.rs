@@ -8,7 +8,6 @@ use serde_json::Value;
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::lenient;
 use crate::reply::Reply;
 use tessera_proto::Secret;
 
@@ -48,19 +47,16 @@ pub struct Provider {
     #[serde(skip)]
     pub name: String,
     /// The LinOTP provider class, for example `HttpSMSProvider`.
-    #[serde(deserialize_with = "lenient::string")]
     pub class: String,
     /// Timeout in seconds, or separate connect and read timeouts.
-    #[serde(deserialize_with = "lenient::string")]
     pub timeout: String,
     /// The settings as JSON, with passwords masked by asterisks; empty if the server hides them.
-    #[serde(deserialize_with = "lenient::string")]
     pub config: String,
     /// True if this provider is used when no policy selects one.
-    #[serde(rename = "Default", deserialize_with = "lenient::flag")]
+    #[serde(rename = "Default")]
     pub is_default: bool,
     /// True if the definition is password-protected.
-    #[serde(rename = "Managed", deserialize_with = "lenient::flag")]
+    #[serde(rename = "Managed")]
     pub is_managed: bool,
 }
 
@@ -114,7 +110,7 @@ impl Client {
     /// Lists the providers of a type, sorted by name (`/system/getProvider`).
     pub async fn list_providers(&self, sends: ProviderType) -> Result<Vec<Provider>, ClientError> {
         let reply = self.get("/system/getProvider", &[("type", sends.name())]).await?;
-        let by_name: BTreeMap<String, Provider> = reply.into_value()?;
+        let by_name: BTreeMap<String, Provider> = reply.into_lenient()?;
         Ok(by_name.into_iter().map(|(name, provider)| Provider { name, ..provider }).collect())
     }
 

@@ -14,16 +14,16 @@ use crate::reply::Reply;
 #[serde(default)]
 pub struct Realm {
     /// The realm name, in lowercase.
-    #[serde(rename = "realmname", deserialize_with = "lenient::string")]
+    #[serde(rename = "realmname")]
     pub name: String,
     /// Full specifications of the realm's resolvers, in search order.
     #[serde(rename = "useridresolver", deserialize_with = "lenient::strings")]
     pub resolvers: Vec<String>,
     /// True for the default realm.
-    #[serde(rename = "default", deserialize_with = "lenient::flag")]
+    #[serde(rename = "default")]
     pub is_default: bool,
     /// True for the administrators' realm.
-    #[serde(rename = "admin", deserialize_with = "lenient::flag")]
+    #[serde(rename = "admin")]
     pub is_admin: bool,
 }
 
@@ -54,7 +54,7 @@ impl Client {
     /// Returns the aliases of each realm, by realm name (`/system/getRealms`).
     pub async fn realm_aliases(&self) -> Result<BTreeMap<String, Vec<String>>, ClientError> {
         let by_name: BTreeMap<String, RealmAliases> =
-            self.get("/system/getRealms", &[]).await?.into_value()?;
+            self.get("/system/getRealms", &[]).await?.into_lenient()?;
         Ok(by_name.into_iter().map(|(name, realm)| (name, realm.aliases)).collect())
     }
 
@@ -68,7 +68,7 @@ impl Client {
         let (add, remove) = (add.join(","), remove.join(","));
         self.post("/system/changeRealmAliases", &[("realm", name), ("add", &add), ("remove", &remove)])
             .await?
-            .into_value()
+            .into_lenient()
     }
 
     /// Deletes a realm (`/system/delRealm`). Returns false if it does not exist.
@@ -97,6 +97,6 @@ impl Client {
 }
 
 fn realms(reply: Reply) -> Result<Vec<Realm>, ClientError> {
-    let by_name: BTreeMap<String, Realm> = reply.into_value()?;
+    let by_name: BTreeMap<String, Realm> = reply.into_lenient()?;
     Ok(by_name.into_iter().map(|(name, realm)| Realm { name, ..realm }).collect())
 }

@@ -58,28 +58,21 @@ struct Envelope {
     detail: Option<Value>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
+#[serde(default)]
 struct ResultBody {
-    #[serde(default, deserialize_with = "lenient::flag")]
     status: bool,
-    #[serde(default)]
-    value: Value,
     error: Option<ErrorBody>,
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
     queried: Option<i64>,
-    #[serde(default, deserialize_with = "lenient::optional_integer")]
     page: Option<i64>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
+#[serde(default)]
 pub(crate) struct ErrorBody {
-    #[serde(default, deserialize_with = "lenient::integer")]
     pub(crate) code: i64,
-    #[serde(default, deserialize_with = "lenient::string")]
     pub(crate) message: String,
-    #[serde(default, deserialize_with = "lenient::string")]
     pub(crate) kind: String,
-    #[serde(default, deserialize_with = "lenient::string")]
     pub(crate) parameter: String,
 }
 
@@ -97,8 +90,11 @@ impl Reply {
     /// Returns the error that the server reported, or [`ClientError::BadReply`] if the reply is malformed.
     pub(crate) fn parse(path: &str, raw: &RawReply) -> Result<Self, ClientError> {
         check_status(raw)?;
-        let envelope: Envelope = serde_json::from_slice(&raw.body)
-            .map_err(|_| ClientError::bad_reply(path, "expected a JSON envelope"))?;
+        let malformed = |_| ClientError::bad_reply(path, "expected a JSON envelope");
+        let mut body: Value = serde_json::from_slice(&raw.body).map_err(malformed)?;
+        // The value may be large, so it does not pass through the lenient reader here.
+        let value = body.pointer_mut("/result/value").map(Value::take).unwrap_or_default();
+        let envelope: Envelope = lenient::read(body).map_err(malformed)?;
         let result = envelope.result.ok_or_else(|| ClientError::bad_reply(path, "missing `result`"))?;
         if let (false, Some(error)) = (result.status, result.error) {
             return Err(error.into());
@@ -107,7 +103,7 @@ impl Reply {
         Ok(Self {
             path: path.to_owned(),
             processed: result.status,
-            value: result.value,
+            value,
             detail: envelope.detail,
             queried: result.queried,
             page: result.page,
@@ -123,6 +119,11 @@ impl Reply {
     pub(crate) fn into_value<T: DeserializeOwned>(self) -> Result<T, ClientError> {
         serde_json::from_value(self.value)
             .map_err(|_| ClientError::bad_reply(&self.path, "unexpected `result.value`"))
+    }
+
+    /// Like [`Self::into_value`], for this crate's own types. See [`lenient::read`].
+    pub(crate) fn into_lenient<T: DeserializeOwned>(self) -> Result<T, ClientError> {
+        lenient::read(self.value).map_err(|_| ClientError::bad_reply(&self.path, "unexpected `result.value`"))
     }
 
     /// Deserialises one member of `result.value`. A missing one counts as `null`.
@@ -163,7 +164,8 @@ pub(crate) fn check_status(raw: &RawReply) -> Result<(), ClientError> {
     if let Some((on_unserved, cause)) = raw.reporting.on_unserved.zip(cause) {
         on_unserved(cause);
     }
-    let Envelope { result, detail } = serde_json::from_slice(&raw.body).unwrap_or_default();
+    let Envelope { result, detail } =
+        serde_json::from_slice(&raw.body).and_then(lenient::read).unwrap_or_default();
     let error = result.and_then(|result| result.error);
     match (raw.status, error) {
         (401, Some(error)) => Err(ClientError::NotAuthenticated { message: error.message }),

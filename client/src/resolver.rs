@@ -14,22 +14,19 @@ use crate::lenient;
 #[serde(default)]
 pub struct Resolver {
     /// The resolver's unique name.
-    #[serde(rename = "resolvername", deserialize_with = "lenient::string")]
+    #[serde(rename = "resolvername")]
     pub name: String,
     /// The resolver type: `passwdresolver`, `ldapresolver`, `sqlresolver`, `scimresolver` or `entraresolver`.
-    #[serde(rename = "type", deserialize_with = "lenient::string")]
+    #[serde(rename = "type")]
     pub kind: String,
     /// The full specification that realms use to refer to the resolver.
-    #[serde(deserialize_with = "lenient::string")]
     pub spec: String,
     /// True if the resolver belongs to the administrators' realm.
-    #[serde(rename = "admin", deserialize_with = "lenient::flag")]
+    #[serde(rename = "admin")]
     pub is_admin: bool,
     /// True if the resolver cannot be changed.
-    #[serde(deserialize_with = "lenient::flag")]
     pub immutable: bool,
     /// True if the resolver is managed externally.
-    #[serde(deserialize_with = "lenient::flag")]
     pub readonly: bool,
 }
 
@@ -38,13 +35,12 @@ pub struct Resolver {
 #[serde(default)]
 pub struct ResolverDetail {
     /// The resolver's unique name.
-    #[serde(rename(deserialize = "resolver"), deserialize_with = "lenient::string")]
+    #[serde(rename(deserialize = "resolver"))]
     pub name: String,
     /// The resolver type, as in [`Resolver::kind`].
-    #[serde(rename = "type", deserialize_with = "lenient::string")]
+    #[serde(rename = "type")]
     pub kind: String,
     /// The full specification that realms use to refer to the resolver.
-    #[serde(deserialize_with = "lenient::string")]
     pub spec: String,
     /// Parameters by name.
     #[serde(rename(deserialize = "data"))]
@@ -106,14 +102,14 @@ impl Client {
     /// Lists the resolvers, sorted by name (`/system/getResolvers`).
     pub async fn list_resolvers(&self) -> Result<Vec<Resolver>, ClientError> {
         let by_name: BTreeMap<String, Resolver> =
-            self.get("/system/getResolvers", &[]).await?.into_value()?;
+            self.get("/system/getResolvers", &[]).await?.into_lenient()?;
         Ok(by_name.into_iter().map(|(name, resolver)| Resolver { name, ..resolver }).collect())
     }
 
     /// Returns a resolver with its parameters (`/system/getResolver`), or `None` if it does not exist.
     pub async fn resolver(&self, name: &str) -> Result<Option<ResolverDetail>, ClientError> {
         let detail: ResolverDetail =
-            self.get("/system/getResolver", &[("resolver", name)]).await?.into_value()?;
+            self.get("/system/getResolver", &[("resolver", name)]).await?.into_lenient()?;
         Ok((!detail.kind.is_empty()).then_some(detail))
     }
 

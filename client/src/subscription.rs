@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
-
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
@@ -11,8 +9,7 @@ use crate::lenient;
 impl Client {
     /// Returns the contents of the subscription file (`/system/getSupportInfo`); empty if none is installed.
     pub async fn support_info(&self) -> Result<BTreeMap<String, String>, ClientError> {
-        let entries: BTreeMap<String, Value> = self.get("/system/getSupportInfo", &[]).await?.into_value()?;
-        Ok(entries.iter().map(|(name, value)| (name.clone(), lenient::to_string(value))).collect())
+        self.get("/system/getSupportInfo", &[]).await?.into_lenient()
     }
 
     /// Returns the reason the subscription is invalid (`/system/isSupportValid`), or `None` if it is valid.

@@ -8,7 +8,6 @@ use serde_json::{Map, Value};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::lenient;
 use crate::reply::Reply;
 use crate::user::UserParameters as _;
 use tessera_proto::Secret;
@@ -155,13 +154,10 @@ pub struct LostDeviceOptions {
 #[serde(default)]
 pub struct LostToken {
     /// Serial number of the replacement.
-    #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
     /// The temporary password, or a note saying where it was sent.
-    #[serde(deserialize_with = "lenient::string")]
     pub password: String,
     /// When the replacement expires (inclusive), as `DD/MM/YY HH:MM`.
-    #[serde(deserialize_with = "lenient::string")]
     pub end_date: String,
     /// Whether the server applied any [`LostDeviceOptions`]. LinOTP ignores them.
     pub options_applied: bool,
@@ -269,7 +265,7 @@ impl Client {
         ];
         let mut parameters = vec![("serial", serial), ("type", replacement)];
         parameters.extend(extensions.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))));
-        self.post("/admin/losttoken", &parameters).await?.into_value()
+        self.post("/admin/losttoken", &parameters).await?.into_lenient()
     }
 
     /// Replaces the realms of a token (`/admin/tokenrealm`).

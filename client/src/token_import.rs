@@ -50,22 +50,18 @@ pub struct UnlistedRows {
 #[serde(default)]
 pub struct ImportRow {
     /// One-based line number in the file.
-    #[serde(deserialize_with = "lenient::integer")]
     pub line: i64,
     /// The serial; empty if the row is not a token.
-    #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
     /// `created`, `replaced`, `unchanged` or `failed`; empty if the row was not processed.
-    #[serde(deserialize_with = "lenient::string")]
     pub outcome: String,
     /// Why the row failed or was skipped.
-    #[serde(deserialize_with = "lenient::string")]
     pub reason: String,
 }
 
 impl ImportLine {
     fn parse(path: &str, line: &[u8]) -> Result<Self, ClientError> {
-        match serde_json::from_slice(line) {
+        match serde_json::from_slice(line).and_then(lenient::read) {
             Ok(Self { total: None, rows: None, done: None, .. }) => {
                 Err(ClientError::bad_reply(path, "the import report contains an unknown line type"))
             }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -37,15 +37,18 @@ pub struct ShowRequest {
 }
 
 /// One page of a token list.
-#[derive(Debug, Clone, PartialEq, Default)]
+#[derive(Debug, Clone, PartialEq, Default, Deserialize)]
+#[serde(default)]
 pub struct TokenPage {
     /// The tokens on this page.
+    #[serde(skip)]
     pub rows: Vec<TokenRow>,
     /// Number of pages.
     pub pages: i64,
     /// One-based number of this page.
     pub page: i64,
     /// Tokens per page.
+    #[serde(rename = "pagesize")]
     pub page_size: i64,
     /// Number of tokens across all pages.
     pub tokens: i64,
@@ -56,67 +59,67 @@ pub struct TokenPage {
 #[serde(default)]
 pub struct TokenRow {
     /// Internal id.
-    #[serde(rename = "LinOtp.TokenId", deserialize_with = "lenient::integer")]
+    #[serde(rename = "LinOtp.TokenId")]
     pub id: i64,
     /// Serial number.
-    #[serde(rename = "LinOtp.TokenSerialnumber", deserialize_with = "lenient::string")]
+    #[serde(rename = "LinOtp.TokenSerialnumber")]
     pub serial: String,
     /// Token type; compare case-insensitively.
-    #[serde(rename = "LinOtp.TokenType", deserialize_with = "lenient::string")]
+    #[serde(rename = "LinOtp.TokenType")]
     pub token_type: String,
     /// The token's free-form description.
-    #[serde(rename = "LinOtp.TokenDesc", deserialize_with = "lenient::string")]
+    #[serde(rename = "LinOtp.TokenDesc")]
     pub description: String,
     /// Additional token data: JSON text, or an object if requested.
     #[serde(rename = "LinOtp.TokenInfo")]
     pub info: Value,
     /// The id of the owner's resolver. Its format depends on the resolver type.
-    #[serde(rename = "LinOtp.IdResolver", deserialize_with = "lenient::string")]
+    #[serde(rename = "LinOtp.IdResolver")]
     pub resolver_id: String,
     /// Specification of the owner's resolver.
-    #[serde(rename = "LinOtp.IdResClass", deserialize_with = "lenient::string")]
+    #[serde(rename = "LinOtp.IdResClass")]
     pub resolver: String,
     /// User id of the owner, empty if unassigned.
-    #[serde(rename = "LinOtp.Userid", deserialize_with = "lenient::string")]
+    #[serde(rename = "LinOtp.Userid")]
     pub user_id: String,
     /// Number of digits in an OTP.
-    #[serde(rename = "LinOtp.OtpLen", deserialize_with = "lenient::integer")]
+    #[serde(rename = "LinOtp.OtpLen")]
     pub digits: i64,
     /// Number of failed attempts at which the token locks.
-    #[serde(rename = "LinOtp.MaxFail", deserialize_with = "lenient::integer")]
+    #[serde(rename = "LinOtp.MaxFail")]
     pub fail_count_max: i64,
     /// Current number of failed attempts.
-    #[serde(rename = "LinOtp.FailCount", deserialize_with = "lenient::integer")]
+    #[serde(rename = "LinOtp.FailCount")]
     pub fail_count: i64,
     /// The next expected counter value.
-    #[serde(rename = "LinOtp.Count", deserialize_with = "lenient::integer")]
+    #[serde(rename = "LinOtp.Count")]
     pub next_counter: i64,
     /// Look-ahead window.
-    #[serde(rename = "LinOtp.CountWindow", deserialize_with = "lenient::integer")]
+    #[serde(rename = "LinOtp.CountWindow")]
     pub count_window: i64,
     /// Look-ahead window for resynchronization.
-    #[serde(rename = "LinOtp.SyncWindow", deserialize_with = "lenient::integer")]
+    #[serde(rename = "LinOtp.SyncWindow")]
     pub sync_window: i64,
     /// False if the token is disabled.
-    #[serde(rename = "LinOtp.Isactive", deserialize_with = "lenient::flag")]
+    #[serde(rename = "LinOtp.Isactive")]
     pub active: bool,
     /// Creation time as an RFC 1123 date, or empty.
-    #[serde(rename = "LinOtp.CreationDate", deserialize_with = "lenient::string")]
+    #[serde(rename = "LinOtp.CreationDate")]
     pub created_at: String,
     /// Time of the last successful login as an RFC 1123 date, or empty.
-    #[serde(rename = "LinOtp.LastAuthSuccess", deserialize_with = "lenient::string")]
+    #[serde(rename = "LinOtp.LastAuthSuccess")]
     pub last_success_at: String,
     /// When a login attempt last matched this token (RFC 1123 date), or empty.
-    #[serde(rename = "LinOtp.LastAuthMatch", deserialize_with = "lenient::string")]
+    #[serde(rename = "LinOtp.LastAuthMatch")]
     pub last_match_at: String,
     /// The token's realms.
     #[serde(rename = "LinOtp.RealmNames", deserialize_with = "lenient::strings")]
     pub realms: Vec<String>,
     /// Login name of the owner, empty if unassigned.
-    #[serde(rename = "User.username", deserialize_with = "lenient::string")]
+    #[serde(rename = "User.username")]
     pub login: String,
     /// Description of the owner.
-    #[serde(rename = "User.description", deserialize_with = "lenient::string")]
+    #[serde(rename = "User.description")]
     pub user_description: String,
     /// Fields unknown to this client version, and the requested `User.<name>` fields.
     #[serde(flatten)]
@@ -231,7 +234,7 @@ impl Client {
         struct Listing {
             data: Vec<TokenRow>,
             #[serde(default)]
-            resultset: Map<String, Value>,
+            resultset: TokenPage,
         }
         let (page, page_size) =
             (request.page.map(|n| n.to_string()), request.page_size.map(|n| n.to_string()));
@@ -249,11 +252,7 @@ impl Client {
             ("user_fields", (!fields.is_empty()).then_some(fields.as_str())),
             ("state", request.with_state.then_some("true")),
         ]);
-        let listing: Listing = self.get("/admin/show", &parameters).await?.into_value()?;
-        let number =
-            |name: &str| listing.resultset.get(name).and_then(lenient::to_integer).unwrap_or_default();
-        let (pages, page) = (number("pages"), number("page"));
-        let (page_size, tokens) = (number("pagesize"), number("tokens"));
-        Ok(TokenPage { pages, page, page_size, tokens, rows: listing.data })
+        let listing: Listing = self.get("/admin/show", &parameters).await?.into_lenient()?;
+        Ok(TokenPage { rows: listing.data, ..listing.resultset })
     }
 }

@@ -15,13 +15,12 @@ use crate::transport::present;
 #[serde(default)]
 pub struct OtpOwner {
     /// The token's serial; empty if no token matches.
-    #[serde(deserialize_with = "lenient::string")]
     pub serial: String,
     /// The owner's login name, or empty.
-    #[serde(rename = "user_login", deserialize_with = "lenient::string")]
+    #[serde(rename = "user_login")]
     pub login: String,
     /// Specification of the owner's resolver, or empty.
-    #[serde(rename = "user_resolver", deserialize_with = "lenient::string")]
+    #[serde(rename = "user_resolver")]
     pub resolver: String,
 }
 
@@ -30,13 +29,10 @@ pub struct OtpOwner {
 #[serde(default)]
 pub struct OtpMoment {
     /// The time step counter.
-    #[serde(deserialize_with = "lenient::integer")]
     pub counter: i64,
     /// Start of the time step (ISO 8601, UTC).
-    #[serde(deserialize_with = "lenient::string")]
     pub time: String,
     /// Length of the time step, in seconds.
-    #[serde(deserialize_with = "lenient::integer")]
     pub span: i64,
 }
 
@@ -45,22 +41,21 @@ pub struct OtpMoment {
 #[serde(default)]
 pub struct TokenChallenge {
     /// The transaction id to send with the response.
-    #[serde(rename = "transid", deserialize_with = "lenient::string")]
+    #[serde(rename = "transid")]
     pub transaction_id: String,
     /// The serial of the challenged token.
-    #[serde(rename = "tokenserial", deserialize_with = "lenient::string")]
+    #[serde(rename = "tokenserial")]
     pub serial: String,
     /// The message that was sent to the client.
-    #[serde(rename = "challenge", deserialize_with = "lenient::string")]
+    #[serde(rename = "challenge")]
     pub message: String,
     /// Creation time, as `YYYY-MM-DD HH:MM:SS`.
-    #[serde(deserialize_with = "lenient::string")]
     pub timestamp: String,
     /// True if a response was received.
-    #[serde(rename = "received_tan", deserialize_with = "lenient::flag")]
+    #[serde(rename = "received_tan")]
     pub received: bool,
     /// True if the last response was correct.
-    #[serde(rename = "valid_tan", deserialize_with = "lenient::flag")]
+    #[serde(rename = "valid_tan")]
     pub valid: bool,
     /// The challenge's state; its `status` field is `open` or `closed`.
     pub session: Value,
@@ -78,7 +73,7 @@ impl Client {
         realm: Option<&str>,
     ) -> Result<Option<OtpOwner>, ClientError> {
         let parameters = present(&[("otp", Some(otp)), ("type", token_type), ("realm", realm)]);
-        let found: OtpOwner = self.post("/admin/getSerialByOtp", &parameters).await?.into_value()?;
+        let found: OtpOwner = self.post("/admin/getSerialByOtp", &parameters).await?.into_lenient()?;
         Ok((!found.serial.is_empty()).then_some(found))
     }
 
@@ -100,7 +95,7 @@ impl Client {
             return Ok(None);
         }
         let detail = reply.detail.clone().unwrap_or_default();
-        serde_json::from_value(detail).map(Some).map_err(|_| reply.invalid("unexpected `detail`"))
+        lenient::read(detail).map(Some).map_err(|_| reply.invalid("unexpected `detail`"))
     }
 
     /// Returns the resolver's attributes for a token's owner (`/admin/getTokenOwner`); empty if the token is
@@ -109,9 +104,7 @@ impl Client {
     /// # Errors
     /// Code 1102 for an unknown serial.
     pub async fn token_owner(&self, serial: &str) -> Result<BTreeMap<String, String>, ClientError> {
-        let attributes: BTreeMap<String, Value> =
-            self.get("/admin/getTokenOwner", &[("serial", serial)]).await?.into_value()?;
-        Ok(attributes.iter().map(|(name, value)| (name.clone(), lenient::to_string(value))).collect())
+        self.get("/admin/getTokenOwner", &[("serial", serial)]).await?.into_lenient()
     }
 
     /// Lists a token's challenges, newest first (`/admin/checkstatus`). Set `closed` to include those that
@@ -133,7 +126,7 @@ impl Client {
         }
         let open = if closed { "true" } else { "false" };
         let found: StatusReply =
-            self.get("/admin/checkstatus", &[("serial", serial), ("open", open)]).await?.into_value()?;
+            self.get("/admin/checkstatus", &[("serial", serial), ("open", open)]).await?.into_lenient()?;
         let mut all: Vec<TokenChallenge> =
             found.values.into_values().flat_map(|token| token.challenges.into_values()).collect();
         all.sort_by(|a, b| b.timestamp.cmp(&a.timestamp));

@@ -9,7 +9,6 @@ use serde_json::Value;
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::lenient;
 use crate::transport::present;
 
 /// The parameters that select a user in LinOTP's calls.
@@ -47,31 +46,22 @@ pub struct UserQuery {
 #[serde(default)]
 pub struct UserRow {
     /// Login name.
-    #[serde(deserialize_with = "lenient::string")]
     pub username: String,
     /// User id in the resolver.
-    #[serde(deserialize_with = "lenient::string")]
     pub userid: String,
     /// Free-form description from the resolver.
-    #[serde(deserialize_with = "lenient::string")]
     pub description: String,
     /// E-mail address.
-    #[serde(deserialize_with = "lenient::string")]
     pub email: String,
     /// Given name.
-    #[serde(deserialize_with = "lenient::string")]
     pub givenname: String,
     /// Surname.
-    #[serde(deserialize_with = "lenient::string")]
     pub surname: String,
     /// Phone number.
-    #[serde(deserialize_with = "lenient::string")]
     pub phone: String,
     /// Mobile phone number.
-    #[serde(deserialize_with = "lenient::string")]
     pub mobile: String,
     /// Specification of the resolver.
-    #[serde(deserialize_with = "lenient::string")]
     pub resolver: String,
     /// Any other attributes.
     #[serde(flatten, skip_serializing)]
@@ -120,7 +110,7 @@ impl Client {
         file_name: &str,
         content: &[u8],
     ) -> Result<ImportedUsers, ClientError> {
-        self.slow_upload("/tools/import_users", parameters, file_name, content).await?.into_value()
+        self.slow_upload("/tools/import_users", parameters, file_name, content).await?.into_lenient()
     }
 
     /// Lists users (`/admin/userlist`).
@@ -135,7 +125,7 @@ impl Client {
         parameters.extend(query.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         let reply = self.slow_call(reqwest::Method::GET, "/admin/userlist", &parameters).await?;
         let (queried, page) = (reply.queried, reply.page);
-        Ok(UserPage { users: reply.into_value()?, queried, page })
+        Ok(UserPage { users: reply.into_lenient()?, queried, page })
     }
 
     /// Lists the users of the stored resolver `name` (`/migration/users`). With `type` and the other parameters of a

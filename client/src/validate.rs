@@ -112,24 +112,24 @@ impl Verdict {
 /// A challenge issued by the server. If several tokens were challenged, [`Challenge::tokens`] has an entry
 /// for each.
 #[derive(Debug, Clone, PartialEq, Default, Deserialize)]
+#[serde(default)]
 pub struct Challenge {
     /// The transaction id to send with the response.
-    #[serde(rename = "transactionid", default, deserialize_with = "lenient::string")]
+    #[serde(rename = "transactionid")]
     pub transaction_id: String,
     /// Prompt for the user.
-    #[serde(default, deserialize_with = "lenient::string")]
     pub message: String,
     /// Serial of the challenged token.
-    #[serde(rename = "linotp_tokenserial", default, deserialize_with = "lenient::string")]
+    #[serde(rename = "linotp_tokenserial")]
     pub serial: String,
     /// Type of the challenged token.
-    #[serde(rename = "linotp_tokentype", default, deserialize_with = "lenient::string")]
+    #[serde(rename = "linotp_tokentype")]
     pub token_type: String,
     /// Description of the challenged token.
-    #[serde(rename = "linotp_tokendescription", default, deserialize_with = "lenient::string")]
+    #[serde(rename = "linotp_tokendescription")]
     pub description: String,
     /// Per-token challenges, keyed by serial, if several were triggered.
-    #[serde(rename = "challenges", default)]
+    #[serde(rename = "challenges")]
     pub tokens: BTreeMap<String, Challenge>,
     /// Fields specific to the token type (`signrequest`, `ocraurl`, ...).
     #[serde(flatten)]
@@ -138,24 +138,19 @@ pub struct Challenge {
 
 /// A challenge as seen by `/validate/check_status`.
 #[derive(Debug, Clone, PartialEq, Default, Deserialize)]
+#[serde(default)]
 pub struct TransactionStatus {
     /// `open` or `closed`.
-    #[serde(default, deserialize_with = "lenient::string")]
     pub status: String,
     /// True if a correct response was received.
-    #[serde(default, deserialize_with = "lenient::flag")]
     pub valid_tan: bool,
     /// True if any response was received.
-    #[serde(default, deserialize_with = "lenient::flag")]
     pub received_tan: bool,
     /// Number of responses received.
-    #[serde(default, deserialize_with = "lenient::integer")]
     pub received_count: i64,
     /// True if the user approved the login in an app.
-    #[serde(default, deserialize_with = "lenient::flag")]
     pub accept: bool,
     /// True if the user declined the login in an app.
-    #[serde(default, deserialize_with = "lenient::flag")]
     pub reject: bool,
 }
 
@@ -249,7 +244,7 @@ pub(crate) fn parse_transactions(reply: &Reply) -> Result<BTreeMap<String, Trans
     let detail: Detail = reply
         .detail
         .clone()
-        .map_or(Ok(Detail::default()), serde_json::from_value)
+        .map_or(Ok(Detail::default()), lenient::read)
         .map_err(|_| reply.invalid("unexpected `detail`"))?;
     Ok(detail.transactions)
 }
@@ -273,7 +268,7 @@ pub(crate) fn parse_verdict(reply: Reply) -> Result<Verdict, ClientError> {
 fn rejection_or_challenge(reply: &Reply) -> Result<Verdict, ClientError> {
     let Some(detail) = reply.detail.clone() else { return Ok(Verdict::Rejected { reason: None }) };
     if detail.get("transactionid").is_some() {
-        let challenge = serde_json::from_value(detail).map_err(|_| reply.invalid("unexpected challenge"))?;
+        let challenge = lenient::read(detail).map_err(|_| reply.invalid("unexpected challenge"))?;
         return Ok(Verdict::Challenge(challenge));
     }
     Ok(Verdict::Rejected { reason: detail.get("error").map(lenient::to_string) })
