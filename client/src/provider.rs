@@ -1,7 +1,6 @@
 //! `/system`: SMS, e-mail, voice and push providers.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -9,33 +8,20 @@ use serde_json::Value;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::reply::Reply;
-use tessera_proto::Secret;
+use tessera_proto::{Secret, named_enum};
 
-/// The kind of message that a provider sends.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ProviderType {
-    /// Text messages.
-    Sms,
-    /// E-mails.
-    Email,
-    /// Voice calls.
-    Voice,
-    /// Push notifications.
-    Push,
-}
-
-impl ProviderType {
-    /// All provider types.
-    pub const ALL: [Self; 4] = [Self::Sms, Self::Email, Self::Voice, Self::Push];
-
-    /// Returns the value for the API's `type` parameter.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Sms => "sms",
-            Self::Email => "email",
-            Self::Voice => "voice",
-            Self::Push => "push",
-        }
+named_enum! {
+    /// The kind of message that a provider sends. Its name is the API's `type` parameter.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
+    pub enum ProviderType {
+        /// Text messages
+        Sms = "sms",
+        /// Email
+        Email = "email",
+        /// Voice calls
+        Voice = "voice",
+        /// Push notifications to the LinOTP app
+        Push = "push",
     }
 }
 
@@ -61,7 +47,8 @@ pub struct Provider {
 }
 
 /// The definition of a provider.
-#[derive(Clone)]
+#[derive(derive_more::Debug, Clone)]
+#[debug("NewProvider({})", self.full_name())]
 pub struct NewProvider {
     /// The kind of message that the provider sends.
     pub sends: ProviderType,
@@ -93,16 +80,6 @@ impl NewProvider {
         ];
         parameters.extend(self.is_default.then_some(("default", "true")));
         parameters
-    }
-}
-
-impl fmt::Debug for NewProvider {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("NewProvider")
-            .field("sends", &self.sends)
-            .field("name", &self.name)
-            .field("class", &self.class)
-            .finish_non_exhaustive()
     }
 }
 

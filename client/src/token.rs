@@ -1,7 +1,6 @@
 //! `/admin`: token enrollment and management.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -44,7 +43,8 @@ impl TokenSelector {
 }
 
 /// The parameters for enrolling a token. `None` fields are not sent.
-#[derive(Clone, Default)]
+#[derive(derive_more::Debug, Clone, Default)]
+#[debug("InitRequest({token_type}, {serial:?}, {user:?})")]
 pub struct InitRequest {
     /// Token type (`hmac`, `totp`, ...).
     pub token_type: String,
@@ -87,18 +87,9 @@ impl InitRequest {
     }
 }
 
-impl fmt::Debug for InitRequest {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("InitRequest")
-            .field("token_type", &self.token_type)
-            .field("serial", &self.serial)
-            .field("user", &self.user)
-            .finish_non_exhaustive()
-    }
-}
-
 /// The result of an enrollment. `Debug` shows the serial only.
-#[derive(Clone, Default)]
+#[derive(derive_more::Debug, Clone, Default)]
+#[debug("InitResult({serial})")]
 pub struct InitResult {
     /// Serial number of the new token.
     pub serial: String,
@@ -110,12 +101,6 @@ pub struct InitResult {
     pub pairing_url: Option<Secret>,
     /// The reply's complete `detail` object.
     pub detail: Map<String, Value>,
-}
-
-impl fmt::Debug for InitResult {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("InitResult").field("serial", &self.serial).finish_non_exhaustive()
-    }
 }
 
 impl InitResult {
@@ -150,7 +135,8 @@ pub struct LostDeviceOptions {
 }
 
 /// The replacement for a lost token. `Debug` does not show the password.
-#[derive(Clone, Default, Deserialize)]
+#[derive(derive_more::Debug, Clone, Default, Deserialize)]
+#[debug("LostToken({serial})")]
 #[serde(default)]
 pub struct LostToken {
     /// Serial number of the replacement.
@@ -161,12 +147,6 @@ pub struct LostToken {
     pub end_date: String,
     /// Whether the server applied any [`LostDeviceOptions`]. LinOTP ignores them.
     pub options_applied: bool,
-}
-
-impl fmt::Debug for LostToken {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("LostToken").field("serial", &self.serial).finish_non_exhaustive()
-    }
 }
 
 impl Client {

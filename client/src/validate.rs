@@ -1,7 +1,6 @@
 //! `/validate`: authentication of end users.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -13,7 +12,8 @@ use crate::reply::{self, Reply};
 use crate::transport::{Access, Parameters, Payload, Request};
 
 /// The parameters of an authentication check. `None` fields are not sent.
-#[derive(Clone, Default)]
+#[derive(derive_more::Debug, Clone, Default)]
+#[debug("CheckRequest({user:?}, {realm:?}, {serial:?})")]
 pub struct CheckRequest {
     /// Login name, possibly with `@realm`.
     pub user: Option<String>,
@@ -69,16 +69,6 @@ impl CheckRequest {
         ];
         let extra = self.extra.iter().map(|(name, value)| (name.as_str(), value.as_str()));
         named.into_iter().filter_map(|(name, value)| Some((name, value.as_deref()?))).chain(extra).collect()
-    }
-}
-
-impl fmt::Debug for CheckRequest {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("CheckRequest")
-            .field("user", &self.user)
-            .field("realm", &self.realm)
-            .field("serial", &self.serial)
-            .finish_non_exhaustive()
     }
 }
 

@@ -2,7 +2,7 @@
 
 mod add;
 
-use clap::{Args, Subcommand, ValueEnum};
+use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, Provider as ProviderEntry, ProviderType};
 
@@ -41,35 +41,11 @@ pub(crate) enum Provider {
     Test(Test),
 }
 
-/// The values of `--type`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum ProviderKind {
-    /// Text messages
-    Sms,
-    /// Email
-    Email,
-    /// Voice calls
-    Voice,
-    /// Push notifications to the LinOTP app
-    Push,
-}
-
-impl From<ProviderKind> for ProviderType {
-    fn from(kind: ProviderKind) -> Self {
-        match kind {
-            ProviderKind::Sms => Self::Sms,
-            ProviderKind::Email => Self::Email,
-            ProviderKind::Voice => Self::Voice,
-            ProviderKind::Push => Self::Push,
-        }
-    }
-}
-
 #[derive(Args, Debug)]
 pub(crate) struct List {
     /// Filter by provider type
     #[arg(long = "type", value_name = "TYPE")]
-    sends: Option<ProviderKind>,
+    sends: Option<ProviderType>,
 }
 
 #[derive(Args, Debug)]
@@ -78,7 +54,7 @@ pub(crate) struct NameArgs {
     name: String,
     /// Provider type; required if several providers share the name
     #[arg(long = "type", value_name = "TYPE")]
-    sends: Option<ProviderKind>,
+    sends: Option<ProviderType>,
 }
 
 #[derive(Args, Debug)]
@@ -101,7 +77,7 @@ pub(crate) struct Test {
 impl Provider {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List(List { sends: kind }) => list(client, format, kind.map(Into::into)).await,
+            Self::List(List { sends: kind }) => list(client, format, kind).await,
             Self::Show(name) => show(format, &name.find(client).await?),
             Self::Add(add) => add.run(client, format).await,
             Self::SetDefault(name) => {
@@ -166,7 +142,7 @@ async fn fetch_all(
 
 impl NameArgs {
     async fn find(&self, client: &Client) -> anyhow::Result<(ProviderType, ProviderEntry)> {
-        let mut found = fetch_all(client, self.sends.map(Into::into)).await?;
+        let mut found = fetch_all(client, self.sends).await?;
         found.retain(|(_, provider)| provider.name == self.name);
         match (found.pop(), found.is_empty()) {
             (Some(only), true) => Ok(only),

@@ -15,7 +15,6 @@ use tessera_core::configuration::fields::{Field, FieldType, Presence, Role, by_k
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
-use super::ProviderKind;
 use crate::command::prompt::{self, value_or_prompt};
 use crate::command::test_first::TestFirst;
 use crate::command::what_changed;
@@ -58,7 +57,7 @@ pub(crate) struct Add {
     name: Option<String>,
     /// Provider type
     #[arg(long = "type", value_name = "TYPE")]
-    sends: Option<ProviderKind>,
+    sends: Option<ProviderType>,
     /// Provider class, such as `RestSMSProvider` or `SmtpSMSProvider` [default: the usual class for the type]
     #[arg(long, value_name = "CLASS")]
     class: Option<String>,
@@ -142,11 +141,11 @@ fn parse_setting(text: &str) -> Result<(String, Value), String> {
 impl Add {
     pub(super) async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let name = value_or_prompt(self.name.clone(), "NAME", "Provider name", "")?;
-        let kind = self.sends.or(self.preset.map(|_| ProviderKind::Sms));
-        let mut existing = super::fetch_all(client, kind.map(Into::into)).await?;
+        let kind = self.sends.or(self.preset.map(|_| ProviderType::Sms));
+        let mut existing = super::fetch_all(client, kind).await?;
         existing.retain(|(_, provider)| provider.name == name);
         let sends = match (kind, existing.as_slice()) {
-            (Some(sends), _) => sends.into(),
+            (Some(sends), _) => sends,
             (None, [(sends, _)]) => *sends,
             (None, _) => prompt_type()?,
         };
@@ -373,15 +372,13 @@ fn is_local(class: ProviderClass) -> bool {
 
 fn prompt_type() -> anyhow::Result<ProviderType> {
     let answer = value_or_prompt(None, "--type", "Provider type (sms, email, voice, push)", "sms")?;
-    let kind = ProviderKind::from_str(&answer, true);
-    kind.map(Into::into).map_err(|_| {
+    ProviderType::from_str(&answer, true).map_err(|_| {
         UsageError(format!("unknown type '{answer}'; expected sms, email, voice or push")).into()
     })
 }
 
 fn default_class(kind: ProviderType) -> anyhow::Result<String> {
-    let channel = Channel::ALL.into_iter().find(|channel| channel.name() == kind.name());
-    let usual = channel.map_or("", |channel| ProviderClass::usual(channel).name());
+    let usual = Channel::named(kind.name()).map_or("", |channel| ProviderClass::usual(channel).name());
     if kind != ProviderType::Sms || !prompt::is_interactive() {
         return Ok(usual.to_owned());
     }
