@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -10,14 +10,14 @@ use crate::lenient;
 use crate::reply::Reply;
 
 /// A named group of resolvers.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Realm {
     /// The realm name, in lowercase.
-    #[serde(rename = "realmname")]
+    #[serde(rename(deserialize = "realmname"))]
     pub name: String,
     /// Full specifications of the realm's resolvers, in search order.
-    #[serde(rename = "useridresolver", deserialize_with = "lenient::strings")]
+    #[serde(rename(deserialize = "useridresolver"), deserialize_with = "lenient::strings")]
     pub resolvers: Vec<String>,
     /// True for the default realm.
     #[serde(rename = "default")]
@@ -25,12 +25,8 @@ pub struct Realm {
     /// True for the administrators' realm.
     #[serde(rename = "admin")]
     pub is_admin: bool,
-}
-
-#[derive(Deserialize)]
-struct RealmAliases {
-    #[serde(default)]
-    aliases: Vec<String>,
+    /// The realm's other names. LinOTP reports none.
+    pub aliases: Vec<String>,
 }
 
 impl Client {
@@ -51,13 +47,6 @@ impl Client {
         reply.expect_true()
     }
 
-    /// Returns the aliases of each realm, by realm name (`/system/getRealms`).
-    pub async fn realm_aliases(&self) -> Result<BTreeMap<String, Vec<String>>, ClientError> {
-        let by_name: BTreeMap<String, RealmAliases> =
-            self.get("/system/getRealms", &[]).await?.into_lenient()?;
-        Ok(by_name.into_iter().map(|(name, realm)| (name, realm.aliases)).collect())
-    }
-
     /// Adds and removes aliases (`/system/changeRealmAliases`, Tessera only). Returns the realm's aliases.
     pub async fn change_realm_aliases(
         &self,
@@ -68,7 +57,7 @@ impl Client {
         let (add, remove) = (add.join(","), remove.join(","));
         self.post("/system/changeRealmAliases", &[("realm", name), ("add", &add), ("remove", &remove)])
             .await?
-            .into_lenient()
+            .into_value()
     }
 
     /// Deletes a realm (`/system/delRealm`). Returns false if it does not exist.

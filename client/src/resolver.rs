@@ -24,8 +24,6 @@ pub struct Resolver {
     /// True if the resolver belongs to the administrators' realm.
     #[serde(rename = "admin")]
     pub is_admin: bool,
-    /// True if the resolver cannot be changed.
-    pub immutable: bool,
     /// True if the resolver is managed externally.
     pub readonly: bool,
 }

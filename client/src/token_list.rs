@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::client::Client;
@@ -54,75 +54,82 @@ pub struct TokenPage {
     pub tokens: i64,
 }
 
-/// A token as listed by the server.
-#[derive(Debug, Clone, PartialEq, Default, Deserialize)]
+/// A token as listed by the server. It is written under the names of `tessera token list --json`.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TokenRow {
     /// Internal id.
-    #[serde(rename = "LinOtp.TokenId")]
+    #[serde(rename(deserialize = "LinOtp.TokenId"))]
     pub id: i64,
     /// Serial number.
-    #[serde(rename = "LinOtp.TokenSerialnumber")]
+    #[serde(rename(deserialize = "LinOtp.TokenSerialnumber"))]
     pub serial: String,
     /// Token type; compare case-insensitively.
-    #[serde(rename = "LinOtp.TokenType")]
+    #[serde(rename(deserialize = "LinOtp.TokenType", serialize = "type"))]
     pub token_type: String,
     /// The token's free-form description.
-    #[serde(rename = "LinOtp.TokenDesc")]
+    #[serde(rename(deserialize = "LinOtp.TokenDesc"))]
     pub description: String,
     /// Additional token data: JSON text, or an object if requested.
-    #[serde(rename = "LinOtp.TokenInfo")]
+    #[serde(rename(deserialize = "LinOtp.TokenInfo"))]
     pub info: Value,
     /// The id of the owner's resolver. Its format depends on the resolver type.
-    #[serde(rename = "LinOtp.IdResolver")]
+    #[serde(rename(deserialize = "LinOtp.IdResolver"), skip_serializing)]
     pub resolver_id: String,
     /// Specification of the owner's resolver.
-    #[serde(rename = "LinOtp.IdResClass")]
+    #[serde(rename(deserialize = "LinOtp.IdResClass"))]
     pub resolver: String,
     /// User id of the owner, empty if unassigned.
-    #[serde(rename = "LinOtp.Userid")]
+    #[serde(rename(deserialize = "LinOtp.Userid"))]
     pub user_id: String,
     /// Number of digits in an OTP.
-    #[serde(rename = "LinOtp.OtpLen")]
+    #[serde(rename(deserialize = "LinOtp.OtpLen"))]
     pub digits: i64,
     /// Number of failed attempts at which the token locks.
-    #[serde(rename = "LinOtp.MaxFail")]
+    #[serde(rename(deserialize = "LinOtp.MaxFail"))]
     pub fail_count_max: i64,
     /// Current number of failed attempts.
-    #[serde(rename = "LinOtp.FailCount")]
+    #[serde(rename(deserialize = "LinOtp.FailCount"))]
     pub fail_count: i64,
     /// The next expected counter value.
-    #[serde(rename = "LinOtp.Count")]
+    #[serde(rename(deserialize = "LinOtp.Count"))]
     pub next_counter: i64,
     /// Look-ahead window.
-    #[serde(rename = "LinOtp.CountWindow")]
+    #[serde(rename(deserialize = "LinOtp.CountWindow"))]
     pub count_window: i64,
     /// Look-ahead window for resynchronization.
-    #[serde(rename = "LinOtp.SyncWindow")]
+    #[serde(rename(deserialize = "LinOtp.SyncWindow"))]
     pub sync_window: i64,
     /// False if the token is disabled.
-    #[serde(rename = "LinOtp.Isactive")]
+    #[serde(rename(deserialize = "LinOtp.Isactive"))]
     pub active: bool,
     /// Creation time as an RFC 1123 date, or empty.
-    #[serde(rename = "LinOtp.CreationDate")]
+    #[serde(rename(deserialize = "LinOtp.CreationDate"))]
     pub created_at: String,
     /// Time of the last successful login as an RFC 1123 date, or empty.
-    #[serde(rename = "LinOtp.LastAuthSuccess")]
+    #[serde(rename(deserialize = "LinOtp.LastAuthSuccess"))]
     pub last_success_at: String,
     /// When a login attempt last matched this token (RFC 1123 date), or empty.
-    #[serde(rename = "LinOtp.LastAuthMatch")]
+    #[serde(rename(deserialize = "LinOtp.LastAuthMatch"))]
     pub last_match_at: String,
     /// The token's realms.
-    #[serde(rename = "LinOtp.RealmNames", deserialize_with = "lenient::strings")]
+    #[serde(rename(deserialize = "LinOtp.RealmNames"), deserialize_with = "lenient::strings")]
     pub realms: Vec<String>,
     /// Login name of the owner, empty if unassigned.
-    #[serde(rename = "User.username")]
+    #[serde(rename(deserialize = "User.username", serialize = "owner"))]
     pub login: String,
     /// Description of the owner.
-    #[serde(rename = "User.description")]
+    #[serde(rename(deserialize = "User.description"), skip_serializing)]
     pub user_description: String,
+    /// The state that the admin UI shows, such as `ready` or `locked`, if it was requested. LinOTP reports none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub state: Option<String>,
+    /// When the token unlocks automatically, as an RFC 1123 date. `None` if the token is not locked, or stays locked
+    /// until its fail counter is reset.
+    #[serde(rename(deserialize = "LinOtp.LockedUntil"), skip_serializing_if = "Option::is_none")]
+    pub locked_until: Option<String>,
     /// Fields unknown to this client version, and the requested `User.<name>` fields.
-    #[serde(flatten)]
+    #[serde(flatten, skip_serializing)]
     pub extra: BTreeMap<String, Value>,
 }
 
@@ -157,21 +164,6 @@ impl ShowRequest {
     /// Uses the realm to filter tokens.
     fn realm_as_filter(&self) -> RealmParams<'_> {
         RealmParams { owner: None, tokens: self.realm.as_deref() }
-    }
-}
-
-impl TokenRow {
-    /// Returns the state that the admin UI shows, such as `ready` or `locked`, if it was requested. LinOTP reports none.
-    #[must_use]
-    pub fn state(&self) -> Option<&str> {
-        self.extra.get("state")?.as_str()
-    }
-
-    /// Returns the time at which the token unlocks automatically, as an RFC 1123 date. Returns `None` if the
-    /// token is not locked, or stays locked until its fail counter is reset.
-    #[must_use]
-    pub fn locked_until(&self) -> Option<&str> {
-        self.extra.get("LinOtp.LockedUntil")?.as_str()
     }
 }
 

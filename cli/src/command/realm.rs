@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
+use serde_json::json;
 use tessera_client::{
     Client, ClientError, DraftChange, ErrorKind, ShowRequest, TokenRow, passwd_resolver_spec,
 };
@@ -136,11 +136,12 @@ pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -
     if name.trim().is_empty() || name.contains(['*', '?', ',', ':', '\'', '"']) {
         return Ok(());
     }
-    let Some(realms) = side_request::or_warn("check that the realm exists", client.realm_aliases().await)
+    let Some(realms) = side_request::or_warn("check that the realm exists", client.list_realms().await)
     else {
         return Ok(());
     };
-    let is_known = realms.keys().chain(realms.values().flatten()).any(|realm| has_name(realm, name));
+    let mut names = realms.iter().flat_map(|realm| realm.aliases.iter().chain([&realm.name]));
+    let is_known = names.any(|realm| has_name(realm, name));
     if is_known { Ok(()) } else { not_found::report(format, &format!("realm {name} not found")) }
 }
 
@@ -189,17 +190,6 @@ async fn count_tokens(client: &Client, name: &str) -> Result<TokenCount, ClientE
 
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let realms = client.list_realms().await?;
-    let aliases = client.realm_aliases().await?;
-    let aliases_of = |name: &str| aliases.get(name).cloned().unwrap_or_default();
-    let value = realms.iter().map(|realm| {
-        json!({
-            "name": realm.name,
-            "resolvers": realm.resolvers,
-            "default": realm.is_default,
-            "admin": realm.is_admin,
-            "aliases": aliases_of(&realm.name),
-        })
-    });
     let mark = |yes: bool| if yes { "yes" } else { "" }.to_owned();
     let rows = realms.iter().map(|realm| {
         vec![
@@ -207,11 +197,11 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
             mark(realm.is_default),
             mark(realm.is_admin),
             format_resolvers(&realm.resolvers),
-            aliases_of(&realm.name).join(", "),
+            realm.aliases.join(", "),
         ]
     });
     let head = ["NAME", "DEFAULT", "ADMIN", "RESOLVERS", "ALIASES"];
-    output::list(format, &Value::from_iter(value), &head, rows)
+    output::list(format, &json!(realms), &head, rows)
 }
 
 impl Set {
@@ -236,7 +226,8 @@ impl Alias {
         let add: Vec<&str> = self.add.iter().map(String::as_str).collect();
         let remove: Vec<&str> = self.remove.iter().map(String::as_str).collect();
         let aliases = if add.is_empty() && remove.is_empty() {
-            client.realm_aliases().await?.remove(&name).with_context(|| format!("realm {name} not found"))?
+            let realm = client.list_realms().await?.into_iter().find(|realm| realm.name == name);
+            realm.with_context(|| format!("realm {name} not found"))?.aliases
         } else {
             what_changed::in_config(
                 client,

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Args;
+use serde_json::json;
 use tessera_client::{Client, ShowRequest, TokenRow};
 use tessera_core::text::csv::escape_formulas;
 
@@ -15,6 +16,7 @@ use crate::output::{self, Format};
 /// Tokens per request.
 const PAGE_SIZE: u64 = 5000;
 
+/// The columns have the names of the fields in `--json`.
 const HEADER: [&str; 16] = [
     "serial",
     "type",
@@ -88,7 +90,7 @@ impl Export {
             is_empty &= found.rows.is_empty();
             for token in &found.rows {
                 let owner_cells = self.user_fields.iter().map(|field| attribute(token, field));
-                let state = token.state().unwrap_or_default().to_owned();
+                let state = token.state.clone().unwrap_or_default();
                 write_line(&line(
                     &cells(token).into_iter().chain(owner_cells).chain([state]).collect::<Vec<_>>(),
                 ))?;
@@ -114,35 +116,20 @@ impl Export {
 
 /// Returns an attribute of the token's owner. `username` and `description` come from dedicated `TokenRow` fields.
 fn attribute(token: &TokenRow, field: &str) -> String {
-    let name = format!("User.{field}");
-    match (field, token.extra.get(&name)) {
-        ("username", _) => token.login.clone(),
-        ("description", _) => token.user_description.clone(),
-        (_, Some(serde_json::Value::String(text))) => text.clone(),
-        (_, Some(other)) => other.to_string(),
-        (_, None) => String::new(),
+    match field {
+        "username" => token.login.clone(),
+        "description" => token.user_description.clone(),
+        _ => token.extra.get(&format!("User.{field}")).map(output::to_plain_text).unwrap_or_default(),
     }
 }
 
 fn cells(token: &TokenRow) -> [String; 16] {
-    [
-        token.serial.clone(),
-        token.token_type.clone(),
-        token.login.clone(),
-        token.user_id.clone(),
-        token.resolver.clone(),
-        token.realms.join(" "),
-        token.active.to_string(),
-        token.digits.to_string(),
-        token.fail_count.to_string(),
-        token.fail_count_max.to_string(),
-        token.next_counter.to_string(),
-        token.created_at.clone(),
-        token.last_success_at.clone(),
-        token.last_match_at.clone(),
-        token.info.as_str().map_or_else(|| token.info.to_string(), compact_json),
-        token.description.clone(),
-    ]
+    let fields = json!(token);
+    HEADER.map(|name| match name {
+        "realms" => token.realms.join(" "),
+        "info" => token.info.as_str().map_or_else(|| token.info.to_string(), compact_json),
+        _ => fields.get(name).map(output::to_plain_text).unwrap_or_default(),
+    })
 }
 
 /// Reformats JSON onto one line. Other text is returned unchanged.

@@ -146,9 +146,9 @@ fn columns(tokens: &[TokenRow]) -> (Vec<&'static str>, Vec<Vec<String>>) {
                 .for_each(|(cells, token)| cells.push(value(token).unwrap_or_default()));
         }
     };
-    add_column("LOCKED UNTIL", |token| token.locked_until().map(format_to_the_minute));
+    add_column("LOCKED UNTIL", |token| token.locked_until.as_deref().map(format_to_the_minute));
     add_column("FORMER OWNER", |token| former_owner(token).map(str::to_owned));
-    add_column("STATE", |token| token.state().map(str::to_owned));
+    add_column("STATE", |token| token.state.clone());
     (head, rows)
 }
 
@@ -170,33 +170,7 @@ fn row(token: &TokenRow) -> Vec<String> {
 }
 
 fn as_json(token: &TokenRow) -> Value {
-    let mut value = json!({
-        "id": token.id,
-        "serial": token.serial,
-        "type": token.token_type,
-        "description": token.description,
-        "owner": token.login,
-        "user_id": token.user_id,
-        "resolver": token.resolver,
-        "realms": token.realms,
-        "active": token.active,
-        "digits": token.digits,
-        "fail_count": token.fail_count,
-        "fail_count_max": token.fail_count_max,
-        "next_counter": token.next_counter,
-        "count_window": token.count_window,
-        "sync_window": token.sync_window,
-        "created_at": token.created_at,
-        "last_success_at": token.last_success_at,
-        "last_match_at": token.last_match_at,
-        "info": token.info,
-    });
-    if let Some(end) = token.locked_until() {
-        output::add_field(&mut value, "locked_until", end);
-    }
-    if let Some(state) = token.state() {
-        output::add_field(&mut value, "state", state);
-    }
+    let mut value = json!(token);
     if let Some(name) = former_owner(token) {
         output::add_field(&mut value, "former_owner", name);
     }
