@@ -17,6 +17,8 @@ pub enum TokenAction {
     Disable,
     /// `/admin/reset`
     Reset,
+    /// `/admin/unassign`, which takes only a serial
+    Unassign,
 }
 
 /// What a call has changed for a user who has no token in the realm. Tessera extension.
@@ -44,7 +46,7 @@ pub struct ChangedTokens {
 }
 
 impl Client {
-    /// Removes, enables, disables or resets tokens.
+    /// Removes, enables, disables, resets or unassigns tokens.
     pub async fn change_tokens(
         &self,
         action: TokenAction,
@@ -56,6 +58,10 @@ impl Client {
             TokenAction::Enable => self.post("/admin/enable", &parameters).await?,
             TokenAction::Disable => self.post_undoable("/admin/disable", &parameters).await?,
             TokenAction::Reset => self.post("/admin/reset", &parameters).await?,
+            TokenAction::Unassign => {
+                self.unassign_token(selector.serial.as_deref().unwrap_or_default()).await?;
+                return Ok(ChangedTokens { count: 1, user_change: None });
+            }
         };
         let reported = reply.detail.as_ref().and_then(|detail| detail.get("user_change"));
         let user_change = reported.and_then(|name| UserChange::deserialize(name).ok());

@@ -20,10 +20,10 @@ mod undo_hint;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{CheckRequest, Client, ClientError, TokenSelector, UserRef, Verdict};
+use tessera_client::{CheckRequest, Client, ClientError, TokenAction, TokenSelector, UserRef, Verdict};
 use tessera_core::record::TokenType;
 
-use self::lifecycle::{Change, Selection};
+use self::lifecycle::Selection;
 use super::connection::Connection;
 use super::suggested_values::SuggestedValues;
 use crate::exit::UsageError;
@@ -261,12 +261,12 @@ impl Token {
             Self::Show(Serial { serial }) => list::show(client, format, &serial).await,
             Self::ProgramYubikeys(program) => program.run(client, format).await,
             Self::ProgramETokens(program) => program.run(client, format).await,
-            Self::Enable(selection) => selection.run(client, format, Change::Enable).await,
-            Self::Disable(selection) => selection.run(client, format, Change::Disable).await,
-            Self::Remove(selection) => selection.run(client, format, Change::Remove).await,
+            Self::Enable(selection) => selection.run(client, format, TokenAction::Enable).await,
+            Self::Disable(selection) => selection.run(client, format, TokenAction::Disable).await,
+            Self::Remove(selection) => selection.run(client, format, TokenAction::Remove).await,
             Self::Purge(purge) => purge.run(client, format).await,
-            Self::Reset(selection) => selection.run(client, format, Change::Reset).await,
-            Self::Unassign(selection) => selection.run(client, format, Change::Unassign).await,
+            Self::Reset(selection) => selection.run(client, format, TokenAction::Reset).await,
+            Self::Unassign(selection) => selection.run(client, format, TokenAction::Unassign).await,
             Self::Otp(otp) => otp.run(client, format).await,
             Self::Assign(assign) => assign.run(client, format).await,
             Self::Lost(lost) => lost.run(client, format).await,

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
-use tessera_client::EndSessions;
+use tessera_client::{ChangedTokens, EndSessions};
 use tessera_core::record::UNVERIFIED_KEY;
 
 use clap::Args;
@@ -36,61 +36,32 @@ pub(super) fn examples(command: &str) -> String {
     )
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
-    Enable,
-    Disable,
-    Remove,
-    Reset,
-    Unassign,
+/// Returns the past participle used in messages and as the JSON key.
+const fn past_participle(change: TokenAction) -> &'static str {
+    match change {
+        TokenAction::Enable => "enabled",
+        TokenAction::Disable => "disabled",
+        TokenAction::Remove => "removed",
+        TokenAction::Reset => "reset",
+        TokenAction::Unassign => "unassigned",
+    }
 }
 
-impl Change {
-    /// Returns the past participle used in messages and as the JSON key.
-    const fn past_participle(self) -> &'static str {
-        match self {
-            Self::Enable => "enabled",
-            Self::Disable => "disabled",
-            Self::Remove => "removed",
-            Self::Reset => "reset",
-            Self::Unassign => "unassigned",
+/// Changes one token, retrying while the cluster is unreachable. All changes are idempotent, except that
+/// a retried removal finds the token gone if the first response was lost.
+async fn apply_with_retries(client: &Client, change: TokenAction, serial: &str) -> Result<(), ClientError> {
+    let selection = &TokenSelector::serial(serial);
+    batch_runner::with_retries(|attempt| async move {
+        match client.change_tokens(change, selection).await {
+            Err(ClientError::Api { code: UNKNOWN_SERIAL, .. })
+                if change == TokenAction::Remove && attempt > 1 =>
+            {
+                Ok(())
+            }
+            result => result.map(drop),
         }
-    }
-
-    /// Returns the number of changed tokens, and what has changed for a user who has none.
-    async fn request(
-        self,
-        client: &Client,
-        selection: &TokenSelector,
-    ) -> Result<(u64, Option<UserChange>), ClientError> {
-        let action = match self {
-            Self::Enable => TokenAction::Enable,
-            Self::Disable => TokenAction::Disable,
-            Self::Remove => TokenAction::Remove,
-            Self::Reset => TokenAction::Reset,
-            Self::Unassign => {
-                client.unassign_token(selection.serial.as_deref().unwrap_or_default()).await?;
-                return Ok((1, None));
-            }
-        };
-        let changed = client.change_tokens(action, selection).await?;
-        Ok((changed.count, changed.user_change))
-    }
-
-    /// Changes one token, retrying while the cluster is unreachable. All changes are idempotent, except that
-    /// a retried removal finds the token gone if the first response was lost.
-    async fn apply_with_retries(self, client: &Client, serial: &str) -> Result<(), ClientError> {
-        let selection = &TokenSelector::serial(serial);
-        batch_runner::with_retries(|attempt| async move {
-            match self.request(client, selection).await {
-                Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if self == Self::Remove && attempt > 1 => {
-                    Ok(())
-                }
-                result => result.map(drop),
-            }
-        })
-        .await
-    }
+    })
+    .await
 }
 
 /// The options that select the tokens to change.
@@ -120,18 +91,20 @@ pub(crate) struct Selection {
 
 impl Selection {
     /// Returns true if the matching tokens must be fetched before they are changed.
-    fn needs_listing(&self, change: Change) -> bool {
+    fn needs_listing(&self, change: TokenAction) -> bool {
         // Undo may be turned off, so list the owner's tokens first when running interactively.
-        let needs_confirmation =
-            change == Change::Remove && self.owner.owner.is_some() && !self.yes && prompt::is_interactive();
+        let needs_confirmation = change == TokenAction::Remove
+            && self.owner.owner.is_some()
+            && !self.yes
+            && prompt::is_interactive();
         needs_confirmation || self.dry_run || self.is_filter(change)
     }
 
     /// Returns true if the selection uses a filter that the endpoint for `change` does not support.
-    fn is_filter(&self, change: Change) -> bool {
+    fn is_filter(&self, change: TokenAction) -> bool {
         let is_pattern = |text: &Option<String>| text.as_deref().is_some_and(|text| text.contains('*'));
         let has_exact_target =
-            self.serial.is_some() || (self.owner.owner.is_some() && change != Change::Unassign);
+            self.serial.is_some() || (self.owner.owner.is_some() && change != TokenAction::Unassign);
         self.filter.is_some()
             || (self.serial.is_some() && self.owner.realm.is_some())
             || self.token_type.is_some()
@@ -140,98 +113,101 @@ impl Selection {
             || !has_exact_target
     }
 
-    pub(super) async fn run(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
+    pub(super) async fn run(
+        self,
+        client: &Client,
+        format: Format,
+        change: TokenAction,
+    ) -> anyhow::Result<()> {
         if self.needs_listing(change) {
             return self.list_and_apply(client, format, change).await;
         }
         self.run_directly(client, format, change).await
     }
 
-    async fn run_directly(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
+    async fn run_directly(self, client: &Client, format: Format, change: TokenAction) -> anyhow::Result<()> {
         let blocked_user = self.blocked_user(change);
         let suffix =
             if blocked_user.is_some() { "; the user's sessions and links, if any, were revoked" } else { "" };
         let selection = TokenSelector { serial: self.serial, user: self.owner.user() };
-        let (changed, user_change) = change.request(client, &selection).await?;
+        let ChangedTokens { count: changed, user_change } = client.change_tokens(change, &selection).await?;
         if let Some(user_change) = user_change {
             output::note(describe(user_change));
         }
         match (change, &blocked_user) {
-            (Change::Remove, Some(user)) if changed == 0 => warn_if_limited(client, user).await,
-            (Change::Disable, Some(user)) => warn_if_exempt(client, user).await,
+            (TokenAction::Remove, Some(user)) if changed == 0 => warn_if_limited(client, user).await,
+            (TokenAction::Disable, Some(user)) => warn_if_exempt(client, user).await,
             _ => {}
         }
-        anyhow::ensure!(
-            changed > 0 || user_change.is_some(),
-            "no token {}{suffix}",
-            change.past_participle()
-        );
-        print_changed(format, change.past_participle(), changed)
+        anyhow::ensure!(changed > 0 || user_change.is_some(), "no token {}{suffix}", past_participle(change));
+        print_changed(format, past_participle(change), changed)
     }
 
     /// Returns the owner if this command revokes all of their tokens. The owner's sessions must then be ended, even
     /// if none of the tokens is active.
-    fn blocked_user(&self, change: Change) -> Option<UserRef> {
-        let removes_access = matches!(change, Change::Disable | Change::Remove | Change::Unassign);
+    fn blocked_user(&self, change: TokenAction) -> Option<UserRef> {
+        let removes_access =
+            matches!(change, TokenAction::Disable | TokenAction::Remove | TokenAction::Unassign);
         // Pass `Remove` instead of `change`, because `is_filter` always returns true for `Unassign` without a serial.
         self.owner.user().filter(|_| {
-            removes_access && !self.dry_run && self.serial.is_none() && !self.is_filter(Change::Remove)
+            removes_access && !self.dry_run && self.serial.is_none() && !self.is_filter(TokenAction::Remove)
         })
     }
 
-    async fn list_and_apply(self, client: &Client, format: Format, change: Change) -> anyhow::Result<()> {
+    async fn list_and_apply(
+        self,
+        client: &Client,
+        format: Format,
+        change: TokenAction,
+    ) -> anyhow::Result<()> {
         let serials = self.list(client, change).await?;
         let blocked_user = self.blocked_user(change);
         if serials.is_empty()
             && let Some(user) = &blocked_user
         {
-            if change != Change::Unassign {
+            if change != TokenAction::Unassign {
                 return self.run_directly(client, format, change).await;
             }
             end_sessions(client, user).await;
         }
-        anyhow::ensure!(!serials.is_empty(), "no tokens {}: none matched", change.past_participle());
+        anyhow::ensure!(!serials.is_empty(), "no tokens {}: none matched", past_participle(change));
         if self.dry_run {
-            return match format {
-                Format::Json => output::json(&json!({ "dry_run": true, "tokens": serials })),
-                Format::Text => {
-                    serials.iter().for_each(|serial| output::line(serial));
-                    output::note(&format!(
-                        "{} would be {}",
-                        format_count(serials.len()),
-                        change.past_participle()
-                    ));
-                    Ok(())
-                }
-            };
+            output::print_results(format, &serials, &json!({ "dry_run": true, "tokens": serials }))?;
+            if format == Format::Text {
+                output::note(&format!(
+                    "{} would be {}",
+                    format_count(serials.len()),
+                    past_participle(change)
+                ));
+            }
+            return Ok(());
         }
         if !self.yes {
             confirm_change(&serials, change)?;
         }
         match &blocked_user {
-            Some(user) if change == Change::Unassign => end_sessions(client, user).await,
+            Some(user) if change == TokenAction::Unassign => end_sessions(client, user).await,
             Some(user) => {
-                let selection = TokenSelector { serial: None, user: Some(user.clone()) };
-                let (changed, _) = change.request(client, &selection).await?;
-                let changed = usize::try_from(changed)?;
-                return batch_runner::report(format, change.past_participle(), changed, &Vec::new());
+                let selection = TokenSelector::user(user.clone());
+                let changed = usize::try_from(client.change_tokens(change, &selection).await?.count)?;
+                return batch_runner::report(format, past_participle(change), changed, &Vec::new());
             }
             None => {}
         }
         let total = serials.len();
         let changed = |serial: String| {
             let client = client.clone();
-            async move { change.apply_with_retries(&client, &serial).await }
+            async move { apply_with_retries(&client, change, &serial).await }
         };
         let failed = batch_runner::run_all(serials.into_iter().collect(), String::clone, changed).await;
-        batch_runner::report(format, change.past_participle(), total, &failed)
+        batch_runner::report(format, past_participle(change), total, &failed)
     }
 
     /// Returns the serials of the matching tokens.
-    async fn list(&self, client: &Client, change: Change) -> anyhow::Result<BTreeSet<String>> {
+    async fn list(&self, client: &Client, change: TokenAction) -> anyhow::Result<BTreeSet<String>> {
         let is_eligible = |row: &TokenRow| {
             let is_selected_with_others =
-                change == Change::Enable && self.serial.as_ref() != Some(&row.serial);
+                change == TokenAction::Enable && self.serial.as_ref() != Some(&row.serial);
             let reason = why_only_by_serial(row).filter(|_| is_selected_with_others);
             reason.inspect(|reason| output::note(&format!("{} {reason}", row.serial))).is_none()
         };
@@ -334,12 +310,12 @@ async fn end_sessions(client: &Client, user: &UserRef) {
 }
 
 /// Prompts for confirmation. Without a terminal, returns an error that tells the user to pass `--yes`.
-fn confirm_change(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<()> {
+fn confirm_change(serials: &BTreeSet<String>, change: TokenAction) -> anyhow::Result<()> {
     let number = format_count(serials.len());
     if !std::io::stdin().is_terminal() {
         let text = format!(
             "{number} would be {}; confirm with --yes, or list them with --dry-run",
-            change.past_participle()
+            past_participle(change)
         );
         return Err(UsageError(text).into());
     }
@@ -348,7 +324,7 @@ fn confirm_change(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<
         preview.push("…");
     }
     output::note(&format!("{number}: {}", preview.join(" ")));
-    prompt::confirm(&format!("{number} will be {}. Continue?", change.past_participle()))
+    prompt::confirm(&format!("{number} will be {}. Continue?", past_participle(change)))
 }
 
 #[cfg(test)]
@@ -364,7 +340,7 @@ mod tests {
     #[test]
     fn revoking_all_of_a_users_tokens_blocks_the_user() {
         let alice = || selection(None, Some("alice"));
-        for change in [Change::Disable, Change::Remove, Change::Unassign] {
+        for change in [TokenAction::Disable, TokenAction::Remove, TokenAction::Unassign] {
             assert!(alice().blocked_user(change).is_some());
             assert!(selection(None, Some("a*")).blocked_user(change).is_none());
             assert!(Selection { dry_run: true, ..alice() }.blocked_user(change).is_none());
@@ -372,19 +348,19 @@ mod tests {
                 Selection { token_type: Some("sms".to_owned()), ..alice() }.blocked_user(change).is_none()
             );
         }
-        assert!(alice().blocked_user(Change::Reset).is_none());
+        assert!(alice().blocked_user(TokenAction::Reset).is_none());
     }
 
     #[test]
     fn tokens_are_listed_first_unless_the_selection_is_exact() {
-        let is_exact = |selection: Selection| !selection.needs_listing(Change::Disable);
+        let is_exact = |selection: Selection| !selection.needs_listing(TokenAction::Disable);
         assert!(is_exact(selection(Some("A"), None)) && is_exact(selection(None, Some("alice"))));
         assert!(!is_exact(selection(Some("A*"), None)) && !is_exact(selection(None, Some("a*"))));
         assert!(!is_exact(selection(None, None)), "a realm-only selection needs a listing");
         assert!(!is_exact(Selection { dry_run: true, ..selection(Some("A"), None) }));
         assert!(!is_exact(Selection { filter: Some("x".to_owned()), ..selection(Some("A"), None) }));
         assert!(
-            selection(None, Some("alice")).needs_listing(Change::Unassign),
+            selection(None, Some("alice")).needs_listing(TokenAction::Unassign),
             "the server takes one serial"
         );
     }
