@@ -42,7 +42,7 @@ impl Client {
         request: &Request<'_>,
         content_type: &str,
     ) -> Result<Download, ClientError> {
-        let (url, response) = self.transport().start_stream(request).await?;
+        let (url, response) = self.transport.start_stream(request).await?;
         let headers = response.headers().clone();
         let has_expected_type = headers
             .get(reqwest::header::CONTENT_TYPE)
@@ -54,7 +54,7 @@ impl Client {
         }
         // Any other reply is short: either an error envelope or empty.
         let body = transport::read_body(&url, request.path, response).await?;
-        let raw = RawReply { url, status, headers, body, reporting: self.transport().reporting };
+        let raw = RawReply { url, status, headers, body, reporting: self.transport.reporting };
         reply::parse_untyped_json(request.path, &raw)?;
         Err(ClientError::bad_reply(request.path, "unexpected content type"))
     }

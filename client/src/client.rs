@@ -41,7 +41,7 @@ const READ_ONLY_PREFIXES: [&str; 9] = [
 /// session or permission. LinOTP answers Tessera's own calls with status 404. A method names only the errors that are its own.
 #[derive(Clone)]
 pub struct Client {
-    transport: Arc<Transport>,
+    pub(crate) transport: Arc<Transport>,
     pub(crate) operation: Option<Arc<str>>,
     is_strict: bool,
 }
@@ -54,10 +54,6 @@ impl fmt::Debug for Client {
 }
 
 impl Client {
-    pub(crate) fn first_url(&self) -> Option<&str> {
-        self.transport.urls().next()
-    }
-
     pub(crate) fn new(transport: Transport) -> Self {
         Self { transport: Arc::new(transport), operation: None, is_strict: false }
     }
@@ -223,19 +219,6 @@ impl Client {
         self.send(&Request { method, class: RequestClass::Listing, ..request }).await
     }
 
-    /// Like [`Self::slow_call`], for a file.
-    pub(crate) async fn slow_upload(
-        &self,
-        path: &str,
-        parameters: &Parameters<'_>,
-        file_name: &str,
-        content: &[u8],
-    ) -> Result<Reply, ClientError> {
-        let (content_type, bytes) = upload_body(parameters, file_name, content)?;
-        let request = Request::post(path, Payload::Body { content_type: &content_type, bytes: &bytes });
-        self.send(&Request { class: RequestClass::File, ..request }).await
-    }
-
     pub(crate) async fn send(&self, request: &Request<'_>) -> Result<Reply, ClientError> {
         Reply::parse(request.path, &self.transport.send(request).await?)?.ensure_ok()
     }
@@ -255,10 +238,6 @@ impl Client {
             Request { method, access, retry, ..Request::post(path, Payload::Parameters(parameters)) };
         self.transport.send(&request).await
     }
-
-    pub(crate) fn transport(&self) -> &Transport {
-        &self.transport
-    }
 }
 
 fn absolute_path(path: &str) -> String {
@@ -276,15 +255,11 @@ pub(crate) fn upload_body(
     file_name: &str,
     content: &[u8],
 ) -> Result<(String, Zeroizing<Vec<u8>>), ClientError> {
-    let boundary = random_boundary()?;
+    let mut random = [0_u8; 16];
+    getrandom::fill(&mut random).map_err(|_| ClientError::NoRandomness)?;
+    let boundary = format!("tessera-{:032x}", u128::from_be_bytes(random));
     let bytes = Zeroizing::new(multipart(&boundary, parameters, file_name, content));
     Ok((format!("multipart/form-data; boundary={boundary}"), bytes))
-}
-
-fn random_boundary() -> Result<String, ClientError> {
-    let mut bytes = [0_u8; 16];
-    getrandom::fill(&mut bytes).map_err(|_| ClientError::NoRandomness)?;
-    Ok(format!("tessera-{:032x}", u128::from_be_bytes(bytes)))
 }
 
 /// Multipart form data (RFC 7578). Quotes and line breaks in names are percent-encoded, as in browsers.

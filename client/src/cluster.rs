@@ -23,9 +23,9 @@ impl Client {
     /// Checks whether each node is ready to serve requests.
     pub async fn readyz(&self) -> Vec<NodeHealth> {
         let mut results = Vec::new();
-        for url in self.transport().urls() {
+        for url in self.transport.urls() {
             let request = Request { access: Access::Public, ..Request::get("/readyz", &[]) };
-            results.push(match self.transport().attempt(url, &request).await {
+            results.push(match self.transport.attempt(url, &request).await {
                 Ok(raw) => NodeHealth {
                     url: url.to_owned(),
                     healthy: raw.status == 200,

@@ -1,4 +1,6 @@
-//! `/system/previewImpact`: what a change would do to the last week's logins (Tessera only).
+//! Previews of a change: what it would do to the last week's logins, and to the caller's own permissions (Tessera only).
+
+use std::collections::BTreeMap;
 
 use tessera_proto::Impact;
 
@@ -19,6 +21,17 @@ pub enum DraftChange<'a> {
     DeleteRealm(&'a str),
     /// Sets or clears the default realm.
     SetDefaultRealm(Option<&'a str>),
+}
+
+/// A planned change to the policies.
+#[derive(Debug, Clone, Copy)]
+pub enum PolicyChange<'a> {
+    /// Creates or replaces a policy.
+    Set(&'a Policy),
+    /// Deletes the policies with these names.
+    Delete(&'a [&'a str]),
+    /// Imports a policy file with these contents.
+    Import(&'a str),
 }
 
 impl Client {
@@ -49,5 +62,22 @@ impl Client {
         self.slow_call(reqwest::Method::POST, "/system/previewImpact", &self.checked(&parameters))
             .await?
             .into_value()
+    }
+
+    /// Returns the permissions that the caller would lose through a change, by scope (`/system/previewLostRights`).
+    pub async fn preview_lost_rights(
+        &self,
+        change: PolicyChange<'_>,
+    ) -> Result<BTreeMap<String, Vec<String>>, ClientError> {
+        let deleted;
+        let parameters = match change {
+            PolicyChange::Set(policy) => policy.parameters(),
+            PolicyChange::Import(text) => vec![("import", text)],
+            PolicyChange::Delete(names) => {
+                deleted = names.join(",");
+                vec![("delete", deleted.as_str())]
+            }
+        };
+        self.post("/system/previewLostRights", &parameters).await?.into_value()
     }
 }

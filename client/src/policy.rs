@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use tessera_proto::ExpectedLogin;
+use tessera_proto::{ExpectedLogin, PoliciesPreview};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -74,6 +74,18 @@ pub struct PolicyAnswer {
     pub policies: Vec<Policy>,
     /// The server's explanation, if no policy applies.
     pub note: Option<String>,
+}
+
+/// A policy, with an explanation of why it does or does not apply to a request.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ExplainedPolicy {
+    /// The policy that was evaluated.
+    pub policy: Policy,
+    /// Whether the policy applies.
+    pub counts: bool,
+    /// Why the policy does or does not apply.
+    pub reason: String,
 }
 
 impl Policy {
@@ -186,7 +198,7 @@ impl Client {
             rest.split_once(&format!("</{name}>")).map(|(inner, _)| unescape_xml(inner.trim()))
         };
         if let Some(count) = element("value").and_then(|value| value.parse().ok()) {
-            if let Some((report, warning)) = self.transport().reporting.on_warning.zip(element("warning")) {
+            if let Some((report, warning)) = self.transport.reporting.on_warning.zip(element("warning")) {
                 report(&warning);
             }
             return Ok(count);
@@ -206,25 +218,21 @@ impl Client {
         Err(ClientError::bad_reply(path, "expected a value or an error"))
     }
 
+    /// Previews [`Self::import_policies`] (`/system/importPolicy` with `preview`).
+    ///
+    /// # Errors
+    /// Code -311 with the reason if one of the policies is rejected.
+    pub async fn preview_policies(&self, text: &str) -> Result<PoliciesPreview, ClientError> {
+        self.slow_call(reqwest::Method::POST, "/system/importPolicy", &self.checked(&[("preview", text)]))
+            .await?
+            .into_value()
+    }
+
     /// Returns the policies that would apply to a request (`/system/checkPolicy`).
     pub async fn check_policy(&self, question: &PolicyQuestion) -> Result<PolicyAnswer, ClientError> {
         parse_answer(self.get("/system/checkPolicy", &question.parameters()).await?)
     }
-}
 
-/// A policy, with an explanation of why it does or does not apply to a request.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct ExplainedPolicy {
-    /// The policy that was evaluated.
-    pub policy: Policy,
-    /// Whether the policy applies.
-    pub counts: bool,
-    /// Why the policy does or does not apply.
-    pub reason: String,
-}
-
-impl Client {
     /// Explains, for each policy that sets the action, whether it applies to a request
     /// (`/system/explainPolicy`, Tessera only).
     /// Also returns what the user's logins would lead to, if the scope affects logins and the caller may see the user's

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::import_preview::PreviewedToken;
 use crate::lenient;
 use crate::transport::{Payload, Request, read_lines};
 
@@ -99,14 +98,41 @@ impl Client {
             }
             Err(error) => parse_error = Some(error),
         };
-        let (url, response) = self.transport().start_stream(&request).await?;
-        read_lines(&url, path, response, self.transport().reporting, &mut on_line).await?;
+        let (url, response) = self.transport.start_stream(&request).await?;
+        read_lines(&url, path, response, self.transport.reporting, &mut on_line).await?;
         match parse_error {
             Some(parse_error) => Err(parse_error),
             None if finished => Ok(()),
             None => Err(ClientError::bad_reply(path, "the import report is truncated")),
         }
     }
+}
+
+/// A sample token from the start of an import file, as parsed by the server.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default)]
+pub struct PreviewedToken {
+    /// One-based line number in the file.
+    pub line: u64,
+    /// The token's serial number.
+    pub serial: String,
+    /// The token type, such as `totp`.
+    #[serde(rename = "type")]
+    pub token_type: String,
+    /// Number of digits in an OTP.
+    pub digits: Option<u64>,
+    /// The hash function.
+    pub hash: String,
+    /// Length of a time step, in seconds.
+    pub time_step: Option<u64>,
+    /// The OCRA suite, for `ocra2` tokens.
+    pub suite: String,
+    /// The initial counter.
+    pub counter: Option<u64>,
+    /// The user that the token would be assigned to.
+    pub user: String,
+    /// Whether the file specifies a PIN for the token.
+    pub has_pin: bool,
 }
 
 #[cfg(test)]

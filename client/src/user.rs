@@ -1,15 +1,15 @@
 //! User references, user listing and user imports.
 
 use std::collections::BTreeMap;
-use tessera_proto::UserRef;
 use tessera_proto::migration::ListedUsers;
+use tessera_proto::{RequestClass, UserRef};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::client::Client;
+use crate::client::{Client, upload_body};
 use crate::error::ClientError;
-use crate::transport::present;
+use crate::transport::{Payload, Request, present};
 
 /// The parameters that select a user in LinOTP's calls.
 pub(crate) trait UserParameters {
@@ -110,7 +110,12 @@ impl Client {
         file_name: &str,
         content: &[u8],
     ) -> Result<ImportedUsers, ClientError> {
-        self.slow_upload("/tools/import_users", parameters, file_name, content).await?.into_lenient()
+        let (content_type, bytes) = upload_body(parameters, file_name, content)?;
+        let request = Request::post(
+            "/tools/import_users",
+            Payload::Body { content_type: &content_type, bytes: &bytes },
+        );
+        self.send(&Request { class: RequestClass::File, ..request }).await?.into_lenient()
     }
 
     /// Lists users (`/admin/userlist`).

@@ -221,7 +221,7 @@ impl Client {
     ) -> Result<reply::RawReply, ClientError> {
         let request = Request::post(path, Payload::Parameters(parameters));
         let request = Request { access: Access::Public, idempotency_key, ..request };
-        self.transport().send(&request).await
+        self.transport.send(&request).await
     }
 }
 
