@@ -40,6 +40,10 @@ Environment:
 #[error("{0}")]
 pub(crate) struct UsageError(pub(crate) String);
 
+pub(crate) fn usage(text: impl Into<String>) -> anyhow::Error {
+    UsageError(text.into()).into()
+}
+
 /// There is no session for the requested servers. The string lists the servers that have one.
 #[derive(Debug, thiserror::Error)]
 #[error("not logged in{0}: run `tessera login`, or pass --user and --password")]
@@ -49,11 +53,6 @@ pub(crate) struct NotLoggedIn(pub(crate) String);
 #[derive(Debug, thiserror::Error)]
 #[error("interrupted")]
 pub(crate) struct Interrupted;
-
-/// A verification command found a problem.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub(crate) struct CheckFailed(pub(crate) String);
 
 /// The check could not be completed because a node was unreachable.
 #[derive(Debug, thiserror::Error)]
@@ -165,7 +164,7 @@ mod tests {
     fn exit_codes_are_the_documented_ones() {
         let cases: [(anyhow::Error, u8); 10] = [
             (Interrupted.into(), INTERRUPTED),
-            (CheckFailed("x".to_owned()).into(), FAILED),
+            (anyhow::anyhow!("x"), FAILED),
             (CheckIncomplete("x".to_owned()).into(), UNREACHABLE),
             (UsageError("x".to_owned()).into(), USAGE),
             (NotLoggedIn(String::new()).into(), NOT_LOGGED_IN),

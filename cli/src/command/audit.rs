@@ -17,7 +17,7 @@ use tessera_client::{AuditGap, Client, HistoryCheck};
 
 pub(super) use self::search::note_if_unavailable;
 use super::connection::{AdminClient, Connection};
-use crate::exit::{CheckFailed, CheckIncomplete};
+use crate::exit::CheckIncomplete;
 use crate::output::{self, DIGEST_CHARS, Format};
 
 #[derive(Debug, Subcommand)]
@@ -194,9 +194,7 @@ async fn verify_nodes(admin: AdminClient, allowed_gaps: &[(u64, u64)], format: F
     let report = Report { ok: findings.is_empty() && unreachable.is_empty(), nodes, findings };
     print(&report, format)?;
     admin.finish()?;
-    if !report.findings.is_empty() {
-        return Err(CheckFailed("audit log verification failed".to_owned()).into());
-    }
+    anyhow::ensure!(report.findings.is_empty(), "audit log verification failed");
     if !unreachable.is_empty() {
         return Err(CheckIncomplete(format!("verification is incomplete: {}", unreachable.join("; "))).into());
     }

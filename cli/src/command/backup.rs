@@ -31,7 +31,7 @@ use super::key_wrap::WrapOptions;
 use super::prompt;
 use super::server::restrict_umask;
 use super::timestamp::{self, now};
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 const PASSPHRASE_BYTES_MAX: u64 = 4096;
@@ -229,7 +229,7 @@ impl SecretOptions {
         };
         prompt::warn_about_whitespace(text.expose());
         if text.expose().is_empty() {
-            return Err(UsageError("the passphrase is empty".to_owned()).into());
+            return Err(usage("the passphrase is empty"));
         }
         Ok(BackupSecret::Passphrase(text))
     }
@@ -271,7 +271,7 @@ impl Create {
         let secret = self.secret.read(prompt::prompt_for_new_secret)?;
         let directory = self.file.is_dir().then_some(&self.file);
         if self.keep.is_some() && directory.is_none() {
-            return Err(UsageError("--keep requires an existing directory".to_owned()).into());
+            return Err(usage("--keep requires an existing directory"));
         }
         let file =
             directory.map_or_else(|| self.file.clone(), |directory| retention::next_path(directory, now()));

@@ -8,7 +8,7 @@ use serde_json::json;
 use tessera_node::certificates;
 use tessera_node::keys::secret_file;
 
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 const PEM_BYTES_MAX: u64 = 256 * 1024;
@@ -103,7 +103,7 @@ pub(super) fn read_ca(
 
 impl NodeCertificate {
     fn run(self, format: Format, ca: Option<PathBuf>) -> anyhow::Result<()> {
-        let ca_path = self.ca_cert.or(ca).ok_or_else(|| UsageError("--ca FILE is missing".to_owned()))?;
+        let ca_path = self.ca_cert.or(ca).ok_or_else(|| usage("--ca FILE is missing"))?;
         let ca = read_ca(&ca_path, &self.ca_key)?;
         let cluster = self.cluster_id.to_string();
         certificates::issue_node_certificate(&ca, &cluster, self.node_id, &self.host)?

@@ -12,7 +12,7 @@ use tessera_client::{Client, ClientBuilder, ClientError, Secret, Session};
 
 use super::prompt;
 use super::session_file::{self, SavedSession, Sessions};
-use crate::exit::{NotLoggedIn, UsageError};
+use crate::exit::{NotLoggedIn, UsageError, usage};
 use crate::output::{self, Format};
 
 /// Options of every command that talks to a server.
@@ -250,7 +250,7 @@ impl Connection {
                 log_in(&client, user, &password).await?;
                 Ok(AdminClient { client, saved_session: None })
             }
-            (None, Some(_)) => Err(UsageError("--password requires --user".to_owned()).into()),
+            (None, Some(_)) => Err(usage("--password requires --user")),
             (user, None) => self.resume_saved_session(user.as_deref()),
         }
     }

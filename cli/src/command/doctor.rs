@@ -5,7 +5,6 @@ use tessera_client::Finding;
 use tessera_client::RunDoctor;
 
 use super::connection::Connection;
-use crate::exit::CheckFailed;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
@@ -29,7 +28,8 @@ impl Doctor {
             Format::Text => print_report(&report.findings),
         }
         admin.finish()?;
-        if report.ok { Ok(()) } else { Err(CheckFailed("serious problems found".to_owned()).into()) }
+        anyhow::ensure!(report.ok, "serious problems found");
+        Ok(())
     }
 }
 

@@ -10,7 +10,7 @@ use tessera_client::{Client, ClientError, Secret};
 use super::connection::{Connection, log_in};
 use super::prompt;
 use super::session_file::{self, SavedSession};
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 /// Timeout for fetching the node URLs. The login succeeds even if this request fails.
@@ -47,7 +47,7 @@ impl Login {
         if !prompt::is_interactive() && (connection.user.is_none() || connection.password.is_none()) {
             let text =
                 "without a terminal, login requires --user and --password (`-` reads it from standard input)";
-            return Err(UsageError(text.to_owned()).into());
+            return Err(usage(text));
         }
         let path = session_file::path().context(session_file::NO_PATH)?;
         #[cfg(feature = "server")]

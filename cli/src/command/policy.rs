@@ -19,7 +19,7 @@ use super::realm;
 use super::side_request;
 use super::suggested_values::SuggestedValues;
 use super::what_changed;
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::impact;
 use crate::input;
 use crate::output::{self, Format};
@@ -255,7 +255,7 @@ impl Set {
         let existing = side_request::or_warn("compare with the existing policies", all);
         let stored = existing.iter().flatten().find(|stored| stored.name == self.name).cloned();
         if existing.is_some() && stored.is_none() && (self.scope.is_none() || self.action.is_none()) {
-            return Err(UsageError(format!("the new policy {} needs --scope and --action", self.name)).into());
+            return Err(usage(format!("the new policy {} needs --scope and --action", self.name)));
         }
         let [realm, user, clients] = ["*"; 3].map(str::to_owned);
         let new = PolicyEntry {

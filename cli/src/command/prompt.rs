@@ -10,7 +10,7 @@ use tessera_core::configuration::fields::{Field, FieldType};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::user_input::trim_secret_line;
 
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::{input, output, terminal};
 
 /// Returns true if standard input and standard error are both terminals.
@@ -31,7 +31,7 @@ pub(super) fn value_or_prompt(
     match value {
         Some(value) => Ok(value),
         None if is_interactive() => ask(question, suggestion),
-        None => Err(UsageError(format!("{flag} is missing: {}", question.to_lowercase())).into()),
+        None => Err(usage(format!("{flag} is missing: {}", question.to_lowercase()))),
     }
 }
 
@@ -56,7 +56,7 @@ pub(super) fn secret_field(field: &Field, file: Option<&str>, suffix: &str) -> a
     match file {
         Some(path) => read_secret(path),
         None if is_interactive() => prompt_secret(&format!("{}{suffix}", field.label.english())),
-        None => Err(UsageError("the account requires a password; pass --secret-file".to_owned()).into()),
+        None => Err(usage("the account requires a password; pass --secret-file")),
     }
 }
 

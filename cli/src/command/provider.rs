@@ -8,7 +8,7 @@ use tessera_client::{Client, Provider as ProviderEntry, ProviderType};
 
 use super::prompt::Confirmation;
 use super::what_changed;
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 /// The configuration items that name the default providers.
@@ -147,8 +147,7 @@ impl NameArgs {
         match (found.pop(), found.is_empty()) {
             (Some(only), true) => Ok(only),
             (Some(_), false) => {
-                Err(UsageError(format!("multiple providers are named {}; select one with --type", self.name))
-                    .into())
+                Err(usage(format!("multiple providers are named {}; select one with --type", self.name)))
             }
             (None, _) => anyhow::bail!("provider {} not found", self.name),
         }

@@ -12,7 +12,7 @@ use super::resolver::format_resolvers;
 use super::side_request;
 use super::what_changed;
 use super::{not_found, token_search};
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::impact;
 use crate::output::{self, Format};
 
@@ -257,7 +257,7 @@ async fn resolver_specs(client: &Client, names: &[String]) -> anyhow::Result<Vec
         match resolvers.iter().find(|resolver| resolver.name == *name) {
             Some(resolver) if resolver.spec.is_empty() => Ok(passwd_resolver_spec(name)),
             Some(resolver) => Ok(resolver.spec.clone()),
-            None => Err(anyhow::Error::from(UsageError(format!("resolver {name} not found")))),
+            None => Err(usage(format!("resolver {name} not found"))),
         }
     };
     names.iter().map(expand).collect()

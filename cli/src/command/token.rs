@@ -26,7 +26,7 @@ use tessera_core::record::TokenType;
 use self::lifecycle::Selection;
 use super::connection::Connection;
 use super::suggested_values::SuggestedValues;
-use crate::exit::UsageError;
+use crate::exit::{UsageError, usage};
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -296,9 +296,7 @@ impl Token {
                 );
                 output::result(format, &format!("{serial} verified"), &json!({ "serial": serial }))
             }
-            Self::Check(_) => {
-                Err(UsageError("`check` does not use an administrator session".to_owned()).into())
-            }
+            Self::Check(_) => Err(usage("`check` does not use an administrator session")),
         }
     }
 }
@@ -312,7 +310,7 @@ impl Check {
                     CheckRequest { realm: self.owner.realm, ..CheckRequest::user(login.as_str(), self.pass) };
                 client.check(&request).await?
             }
-            (None, None) => return Err(UsageError("`check` requires --owner or --serial".to_owned()).into()),
+            (None, None) => return Err(usage("`check` requires --owner or --serial")),
         };
         match verdict {
             Verdict::Accepted { .. } => output::result(format, "accepted", &json!({ "accepted": true })),

@@ -10,7 +10,7 @@ use tessera_core::settings::parse_duration;
 use super::prompt;
 use super::timestamp::{self, Timestamp, format_seconds, format_to_the_minute};
 use super::token::batch_runner::{format_count, with_retries};
-use crate::exit::UsageError;
+use crate::exit::{UsageError, usage};
 use crate::output::{self, Format};
 
 const RESTORE_EXAMPLES: &str = "Examples:
@@ -145,7 +145,7 @@ impl Restore {
         let is_range = filter.operation.is_none() && filter.serial.is_none();
         if is_range && (filter.administrator.is_none() || filter.since.is_none()) {
             let text = "specify an operation, --serial, or --by and --since; see `tessera undo list`";
-            return Err(UsageError(text.to_owned()).into());
+            return Err(usage(text));
         }
         let list = client.run(&ListUndoOperations { filter: filter.clone(), limit: Some(1) }).await?;
         let newest = list.operations.first().context(
@@ -196,7 +196,7 @@ fn confirm(changes: u64) -> anyhow::Result<()> {
     if !prompt::is_interactive() {
         let text =
             format!("{changes} would be undone; confirm with --yes, or list the tokens with --dry-run");
-        return Err(UsageError(text).into());
+        return Err(usage(text));
     }
     prompt::confirm(&format!("{changes} will be undone. Continue?"))
 }

@@ -13,7 +13,7 @@ use tessera_core::audit::GenericAuditRow;
 use tessera_core::audit::login_method::LoginMethod;
 
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 const DAY_SECONDS: u64 = 86_400;
@@ -54,10 +54,10 @@ fn parse_day(text: &str) -> Result<Timestamp, String> {
 }
 
 impl Period {
-    fn check(&self) -> Result<(), UsageError> {
+    fn check(&self) -> anyhow::Result<()> {
         match (&self.since, &self.until) {
             (Some(since), Some(until)) if since.seconds() > until.seconds() => {
-                Err(UsageError("--since is later than --until".to_owned()))
+                Err(usage("--since is later than --until"))
             }
             _ => Ok(()),
         }

@@ -14,7 +14,6 @@ use tessera_node::audit::signing::PublicKey;
 use tessera_node::store::AuditLogHead;
 
 use crate::command::prompt;
-use crate::exit::CheckFailed;
 use crate::input;
 use crate::output::{self, Format};
 
@@ -133,10 +132,8 @@ pub(super) fn verify(
         fault: error,
     };
     print(&outcome, last_event, format)?;
-    match outcome.ok {
-        true => Ok(()),
-        false => Err(CheckFailed("verification of the exported audit log failed".to_owned()).into()),
-    }
+    anyhow::ensure!(outcome.ok, "verification of the exported audit log failed");
+    Ok(())
 }
 
 /// Prints the verification result. `last_event` is the number of the last row, ignoring signature rows.

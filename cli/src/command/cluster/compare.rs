@@ -5,7 +5,7 @@ use tessera_client::CompareStates;
 use tessera_client::{NodeStatus, StateComparison};
 
 use crate::command::connection::Connection;
-use crate::exit::{CheckFailed, CheckIncomplete};
+use crate::exit::CheckIncomplete;
 use crate::output::{self, DIGEST_CHARS};
 
 #[derive(Args, Debug)]
@@ -45,12 +45,11 @@ fn rows(comparison: &StateComparison) -> impl Iterator<Item = Vec<String>> {
 fn ensure_equal(comparison: &StateComparison) -> anyhow::Result<()> {
     if !comparison.equal {
         let others = comparison.nodes.iter().filter(|node| node.index.is_some() && !node.equal);
-        return Err(CheckFailed(format!(
+        anyhow::bail!(
             "state mismatch: node {} differs from {}",
             comparison.node,
             names(others.map(|node| node.id))
-        ))
-        .into());
+        );
     }
     if !comparison.complete {
         let unreachable = comparison.nodes.iter().filter(|node| node.index.is_none()).map(|node| node.id);

@@ -14,7 +14,7 @@ use tessera_node::membership::start_request::{self, StartRequest};
 use super::progress::{self, Poll};
 use crate::command::connection::Connection;
 use crate::command::{prompt, server};
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output;
 
 /// Default time to wait for the node, in seconds.
@@ -76,7 +76,7 @@ impl Join {
                 "the join token was not issued for node {id}, the node configured in {}",
                 self.config.display()
             );
-            return Err(UsageError(text).into());
+            return Err(usage(text));
         }
         let mut peers = self.peer.clone();
         if peers.is_empty() && config.cluster.join.is_empty() {

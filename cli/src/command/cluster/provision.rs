@@ -27,7 +27,7 @@ use crate::command::cert::read_ca;
 use crate::command::connection::Connection;
 use crate::command::server::restrict_umask;
 use crate::command::timestamp::now;
-use crate::exit::{self, UsageError};
+use crate::exit::{self, usage};
 use crate::output;
 
 /// Pause between attempts to find the cluster.
@@ -230,7 +230,7 @@ impl Machine {
                 "{} must set `node.id_file`, the file that stores the node ID",
                 options.config.display()
             );
-            return Err(UsageError(text).into());
+            return Err(usage(text));
         };
         let advertised = config.cluster.advertised_address.rsplit_once(':').map_or("", |(host, _)| host);
         let mut hosts = vec![advertised.trim_matches(['[', ']']).to_owned()];

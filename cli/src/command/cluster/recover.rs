@@ -19,7 +19,7 @@ use crate::command::server::restrict_umask;
 use crate::command::setup::service;
 use crate::command::setup::token::WARNING;
 use crate::command::timestamp::now;
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
@@ -95,7 +95,7 @@ impl Recover {
         if !prompt::is_interactive() {
             let problem =
                 "make sure that all other nodes are off and stay off, then pass --other-nodes-are-off";
-            return Err(UsageError(problem.to_owned()).into());
+            return Err(usage(problem));
         }
         prompt::confirm("Are all other nodes off, and will they stay off?")
     }

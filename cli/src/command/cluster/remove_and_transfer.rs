@@ -14,7 +14,7 @@ use super::progress::{self, Poll, quorum_summary};
 use crate::command::backup_reminder;
 use crate::command::connection::Connection;
 use crate::command::prompt::Confirmation;
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 /// Default time to wait for a change, in seconds.
@@ -83,7 +83,7 @@ impl Remove {
 impl Leave {
     pub(super) async fn run(&self, connection: &Connection) -> anyhow::Result<()> {
         if self.node.is_none() && connection.urls()?.len() != 1 {
-            return Err(UsageError("`leave` requires a node's ID, or exactly one --url".to_owned()).into());
+            return Err(usage("`leave` requires a node's ID, or exactly one --url"));
         }
         let admin = connection.connect().await?;
         let before = admin.client.cluster_status().await?;

@@ -11,7 +11,6 @@ use tessera_migrate::report::{Kind, Outcome};
 
 use super::source::Source;
 use super::{batches, conflicts, stale_tokens, transfer};
-use crate::exit::CheckFailed;
 use crate::output::{self, Format};
 
 const NOT_COMPARED: [&str; 3] = ["users", "secrets in the configuration", "logins"];
@@ -71,6 +70,6 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
             "compared_token_fields": fields, "not_compared": NOT_COMPARED, "configuration": pending.to_json(),
         }),
     )?;
-    anyhow::ensure!(errors.is_empty(), CheckFailed("the tokens of the two servers differ".to_owned()));
+    anyhow::ensure!(errors.is_empty(), "the tokens of the two servers differ");
     Ok(())
 }

@@ -13,7 +13,6 @@ use tessera_migrate::plan::{ResolverDefinition, is_key_pair_setting};
 use tessera_migrate::report::{Direction, Entry, Kind, Logins, Report};
 
 use super::configuration::{import_users, report_difference, split_rejection};
-use crate::exit::CheckFailed;
 
 /// The problems that stop a run, whatever `--accept` says.
 #[derive(Default)]
@@ -40,7 +39,7 @@ impl Blockers {
             "Fix this, or create the resolver in Tessera yourself. `run --no-resolver-test` skips the test."
         };
         let problems = [self.missing_names.as_slice(), self.problems.as_slice()].concat().join("\n  ");
-        anyhow::ensure!(self.is_empty(), CheckFailed(format!("{consequence}:\n  {problems}\n{advice}")));
+        anyhow::ensure!(self.is_empty(), "{consequence}:\n  {problems}\n{advice}");
         Ok(())
     }
 

@@ -11,7 +11,7 @@ use tessera_migrate::{KeyFile, Location, MigrationError, Plan, ServerConfig};
 
 use crate::command::connection::Connection;
 use crate::command::prompt;
-use crate::exit::UsageError;
+use crate::exit::usage;
 
 #[derive(Args, Debug)]
 pub(crate) struct Source {
@@ -50,10 +50,7 @@ impl Source {
     pub(super) fn require_tls(&self, connection: &Connection) -> anyhow::Result<()> {
         ensure!(
             self.allow_http || !connection.urls()?.iter().any(|url| is_remote_http(url)),
-            UsageError(
-                "seeds would cross the network unencrypted; use an https:// URL, or pass --allow-http"
-                    .to_owned()
-            )
+            usage("seeds would cross the network unencrypted; use an https:// URL, or pass --allow-http")
         );
         Ok(())
     }
@@ -61,9 +58,7 @@ impl Source {
     pub(super) async fn read(&self) -> anyhow::Result<(Location, Plan)> {
         ensure!(
             with_masked_password(&self.from).is_none() && !self.from.contains("password="),
-            UsageError(
-                "a password in --from is visible in the process list; use --db-password-file".to_owned()
-            )
+            usage("a password in --from is visible in the process list; use --db-password-file")
         );
         let mut location = Location::find(&self.from)?;
         location.password = password(self.db_password_file.as_deref(), "TESSERA_MIGRATE_DB_PASSWORD")?;
@@ -78,8 +73,7 @@ impl Source {
     fn read_key_file(&self, config: &ServerConfig) -> anyhow::Result<KeyFile> {
         ensure!(self.key_file.is_some() || !config.uses_hsm(), MigrationError::HardwareKeys);
         let path = self.key_file.clone().or_else(|| config.key_file());
-        let path =
-            path.ok_or_else(|| UsageError("pass the old server's key file with --key-file".to_owned()))?;
+        let path = path.ok_or_else(|| usage("pass the old server's key file with --key-file"))?;
         let file = KeyFile::read(&path)?;
         if !file.needs_password() {
             return Ok(file);
@@ -88,9 +82,7 @@ impl Source {
             Some(password) => password,
             None if prompt::is_interactive() => prompt::prompt_secret("Password of the key file")?,
             None => {
-                return Err(
-                    UsageError("the key file is encrypted; pass --key-password-file".to_owned()).into()
-                );
+                return Err(usage("the key file is encrypted; pass --key-password-file"));
             }
         };
         Ok(file.unlock(password.expose())?)

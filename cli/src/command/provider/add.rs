@@ -18,7 +18,7 @@ use tessera_core::record::Channel;
 use crate::command::prompt::{self, value_or_prompt};
 use crate::command::test_first::TestFirst;
 use crate::command::what_changed;
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
@@ -168,9 +168,7 @@ impl Add {
         if let Some(key) =
             known_class.and_then(tls_switch).filter(|key| self.unset.iter().any(|own| own == key))
         {
-            return Err(
-                UsageError(format!("{key} cannot be unset; to encrypt, pass --set {key}=true")).into()
-            );
+            return Err(usage(format!("{key} cannot be unset; to encrypt, pass --set {key}=true")));
         }
         self.unset.iter().for_each(|key| settings.remove(key));
         // Apply the named settings twice: first to suppress the prompts for their values, then to override the other
@@ -231,13 +229,13 @@ impl Add {
 
     /// Rejects certificates that the provider class cannot use, and warns about other flags that do not apply to that
     /// class.
-    fn check_flags(&self, class: ProviderClass) -> Result<(), UsageError> {
+    fn check_flags(&self, class: ProviderClass) -> anyhow::Result<()> {
         for (flag, path, role) in [
             ("--ca-certificate", &self.ca_certificate, Role::CaCertificate),
             ("--client-certificate", &self.client_certificate, Role::ClientCertificate),
         ] {
             if path.is_some() && by_role(fields(class), role).is_none() {
-                return Err(UsageError(format!("{flag} does not apply to this provider class")));
+                return Err(usage(format!("{flag} does not apply to this provider class")));
             }
         }
         let flags = |class| fields(class).iter().filter_map(|field| self.flag_for_field(field));
@@ -372,9 +370,8 @@ fn is_local(class: ProviderClass) -> bool {
 
 fn prompt_type() -> anyhow::Result<ProviderType> {
     let answer = value_or_prompt(None, "--type", "Provider type (sms, email, voice, push)", "sms")?;
-    ProviderType::from_str(&answer, true).map_err(|_| {
-        UsageError(format!("unknown type '{answer}'; expected sms, email, voice or push")).into()
-    })
+    ProviderType::from_str(&answer, true)
+        .map_err(|_| usage(format!("unknown type '{answer}'; expected sms, email, voice or push")))
 }
 
 fn default_class(kind: ProviderType) -> anyhow::Result<String> {

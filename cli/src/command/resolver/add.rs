@@ -18,7 +18,7 @@ use tessera_core::resolver::resolver_name::{kind_named, type_name};
 use super::Draft;
 use crate::command::prompt::{self, value_or_prompt};
 use crate::command::test_first::TestFirst;
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
@@ -204,34 +204,33 @@ impl Add {
         }
         let answer = value_or_prompt(None, "--type", "Type (passwd, ldap, ad, sql, scim, entra)", "ldap")?;
         ResolverType::named(&answer.to_lowercase()).ok_or_else(|| {
-            UsageError(format!("unknown type '{answer}'; expected passwd, ldap, ad, sql, scim or entra"))
-                .into()
+            usage(format!("unknown type '{answer}'; expected passwd, ldap, ad, sql, scim or entra"))
         })
     }
 
-    fn check_flags(&self, kind: ResolverKind) -> Result<(), UsageError> {
+    fn check_flags(&self, kind: ResolverKind) -> anyhow::Result<()> {
         if kind == ResolverKind::Entra && self.server.is_some() {
             let problem =
                 "--server does not apply to Entra ID; use --set GRAPH_URL=URL and --set LOGIN_URL=URL";
-            return Err(UsageError(problem.to_owned()));
+            return Err(usage(problem));
         }
         if self.proxy_credentials_file.is_some() && !kind.is_http() {
-            return Err(UsageError("--proxy-credentials-file applies only to SCIM and Entra ID".to_owned()));
+            return Err(usage("--proxy-credentials-file applies only to SCIM and Entra ID"));
         }
         if kind != ResolverKind::Entra && self.include_guests {
-            return Err(UsageError("--include-guests applies only to Entra ID".to_owned()));
+            return Err(usage("--include-guests applies only to Entra ID"));
         }
         let field = |key: &str| by_key(resolver::fields(kind), key);
         for (key, _) in self.set.iter().filter(|(key, _)| field(key).is_none()) {
             output::note(&format!("warning: {key} is not a parameter of this resolver type"));
         }
         self.unset.iter().try_for_each(|key| match field(key) {
-            None => Err(UsageError(format!("{key} is not a parameter of this resolver type"))),
+            None => Err(usage(format!("{key} is not a parameter of this resolver type"))),
             Some(field) if field.role == Some(Role::Password) => {
-                Err(UsageError(format!("{key} cannot be unset; for anonymous access, pass --account ''")))
+                Err(usage(format!("{key} cannot be unset; for anonymous access, pass --account ''")))
             }
             // The server keeps an `sslmode` that the new parameters do not mention.
-            Some(_) if key == SQL_OPTIONS => Err(UsageError(format!(
+            Some(_) if key == SQL_OPTIONS => Err(usage(format!(
                 "{key} cannot be unset; to verify the server, pass --set {key}=sslmode=verify-full"
             ))),
             Some(_) => Ok(()),

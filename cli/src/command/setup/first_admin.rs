@@ -10,7 +10,7 @@ use tessera_node::Node;
 
 use super::finish::ADMIN;
 use crate::command::prompt;
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output;
 
 #[derive(Args, Debug)]
@@ -45,7 +45,7 @@ impl AdminOptions {
     pub(super) fn resolve(&self) -> anyhow::Result<FirstAdmin> {
         let login = match (&self.admin, &self.admin_password_file) {
             (_, None) if !prompt::is_interactive() => {
-                return Err(UsageError("--admin-password-file is missing".to_owned()).into());
+                return Err(usage("--admin-password-file is missing"));
             }
             (Some(login), _) => login.clone(),
             (None, None) => ask_for_login()?,
@@ -62,7 +62,7 @@ impl AdminOptions {
                 Err(refusal) => refusal.to_string(),
             };
             if self.admin_password_file.is_some() {
-                return Err(UsageError(problem).into());
+                return Err(usage(problem));
             }
             output::note(&problem);
         }

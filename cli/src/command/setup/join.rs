@@ -22,7 +22,7 @@ use super::own_name::LocalNames;
 use super::pinned_client::PinnedClient;
 use crate::command::connection::Connection;
 use crate::command::prompt;
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -79,9 +79,7 @@ fn apply_names(machine: &mut Machine, local: &LocalNames, cluster: &ClusterNames
 impl Join {
     pub(super) async fn run(self, connection: &Connection) -> anyhow::Result<()> {
         if SetupToken::parse(&self.address).is_some() {
-            return Err(
-                UsageError("expected a node's address; pass the token with --token".to_owned()).into()
-            );
+            return Err(usage("expected a node's address; pass the token with --token"));
         }
         let mut installation = Installation::new(&self.machine)?;
         let token = self.token()?;
@@ -139,7 +137,7 @@ impl Join {
             (None, Some(path)) => Secret::new(prompt::read_text(path)?),
         };
         let problem = "the setup token is malformed; copy all of it from the output of `tessera setup token`";
-        Ok(SetupToken::parse(text.expose()).ok_or_else(|| UsageError(problem.to_owned()))?)
+        SetupToken::parse(text.expose()).ok_or_else(|| usage(problem))
     }
 
     /// Returns the first of the node's addresses that accepts a connection, and this machine's address on that route.

@@ -21,7 +21,7 @@ use crate::command::backup::{SecretOptions, SkipOptions};
 use crate::command::connection::{self, Connection};
 use crate::command::prompt;
 use crate::command::timestamp::now;
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output;
 
 #[derive(Args, Debug)]
@@ -116,9 +116,7 @@ impl Restore {
         let stored = match &self.cluster_key {
             Some(path) => StoredKeys::read(path)?,
             None => backup::included_key_file(&self.file, secret)?.ok_or_else(|| {
-                UsageError(
-                    "the backup does not include the cluster key; pass it with --cluster-key".to_owned(),
-                )
+                usage("the backup does not include the cluster key; pass it with --cluster-key")
             })?,
         };
         if stored.wrap_method().is_some() && wrap.is_none() {

@@ -15,7 +15,7 @@ use self::file_format::FileFormat;
 use super::export::line;
 use crate::command::table_args::TableArgs;
 use crate::command::{prompt, what_changed};
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::input;
 use crate::output::{self, Format};
 
@@ -236,16 +236,13 @@ impl Import {
         let is_table =
             matches!(format, FileFormat::OathCsv | FileFormat::DuoCsv | FileFormat::PrivacyideaCsv);
         if !self.table.column.is_empty() && !is_table {
-            return Err(UsageError(
-                "--column requires --format oathcsv, duo-csv or privacyidea-csv".to_owned(),
-            )
-            .into());
+            return Err(usage("--column requires --format oathcsv, duo-csv or privacyidea-csv"));
         }
         if self.owner.is_some() && format != FileFormat::GoogleAuthenticator {
-            return Err(UsageError("--owner requires --format google-authenticator".to_owned()).into());
+            return Err(usage("--owner requires --format google-authenticator"));
         }
         if (self.token_type.is_some() || self.digits.is_some()) && format != FileFormat::DuoCsv {
-            return Err(UsageError("--type and --digits require --format duo-csv".to_owned()).into());
+            return Err(usage("--type and --digits require --format duo-csv"));
         }
         if let Some(value) = format.to_possible_value().filter(|_| given.is_none()) {
             output::note(&format!("detected format: {}", value.get_name()));

@@ -9,7 +9,7 @@ use tessera_core::policy::nondefault_otp_parameters::APP_WARNING;
 
 use super::list::show_request_for_serial;
 use super::{OwnerOptions, TYPES, changes, terminal_qr};
-use crate::exit::UsageError;
+use crate::exit::{UsageError, usage};
 use crate::output::{self, Format};
 use crate::terminal;
 
@@ -233,7 +233,7 @@ impl Init {
                 && !client.show_tokens(&show_request_for_serial(serial)).await?.rows.is_empty()
             {
                 let text = format!("token {serial} already exists; pass --genkey to replace its seed");
-                return Err(UsageError(text).into());
+                return Err(usage(text));
             }
             self.genkey = true;
         }

@@ -17,7 +17,7 @@ use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
 use super::{OwnerOptions, TYPES};
 use crate::command::token_search::{self, FoundTokens};
 use crate::command::{prompt, side_request};
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 /// The API error code for an unknown serial.
@@ -317,7 +317,7 @@ fn confirm_change(serials: &BTreeSet<String>, change: TokenAction) -> anyhow::Re
             "{number} would be {}; confirm with --yes, or list them with --dry-run",
             past_participle(change)
         );
-        return Err(UsageError(text).into());
+        return Err(usage(text));
     }
     let mut preview: Vec<&str> = serials.iter().take(LISTED_ITEMS_MAX).map(String::as_str).collect();
     if serials.len() > LISTED_ITEMS_MAX {

@@ -8,7 +8,7 @@ use super::batch_runner::print_changed;
 use super::{OwnerOptions, changes};
 use crate::command::side_request;
 use crate::command::timestamp::Timestamp;
-use crate::exit::UsageError;
+use crate::exit::{UsageError, usage};
 use crate::output::{self, Format};
 
 pub(super) const SET_EXAMPLES: &str = "Examples:
@@ -76,7 +76,7 @@ impl Set {
         let settings: Vec<(&str, &str)> =
             all.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
         if settings.is_empty() {
-            return Err(UsageError("nothing to set: specify at least one property".to_owned()).into());
+            return Err(usage("nothing to set: specify at least one property"));
         }
         let changed = changes::track(
             client,
@@ -123,10 +123,7 @@ impl Limit {
         let limits: Vec<(&str, &str)> =
             all.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
         if limits.is_empty() {
-            return Err(UsageError(
-                "no limits given: pass --from, --until, --logins or --successes".to_owned(),
-            )
-            .into());
+            return Err(usage("no limits given: pass --from, --until, --logins or --successes"));
         }
         let serials: Vec<&str> = self.serials.iter().map(String::as_str).collect();
         // Check that each serial exists. The server silently ignores unknown serials, so a typo would go unnoticed.

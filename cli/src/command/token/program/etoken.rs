@@ -7,7 +7,7 @@ use serde_json::json;
 use tessera_client::{Client, InitRequest, Secret, UserRef};
 
 use super::{hex, prompt_for_next_device, random, run, to_alphabet};
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 pub(in crate::command::token) const EXAMPLES: &str = "Example:
@@ -43,10 +43,10 @@ impl ProgramETokens {
     pub(in crate::command::token) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let Some(program) = &self.program else {
             let text = "eToken NG-OTP devices require their vendor's library; pass --program (see --help)";
-            return Err(UsageError(text.to_owned()).into());
+            return Err(usage(text));
         };
         if self.label.contains(['\n', '\r']) {
-            return Err(UsageError("--label must not contain line breaks".to_owned()).into());
+            return Err(usage("--label must not contain line breaks"));
         }
         while prompt_for_next_device("eToken")? {
             let seed = hex(&*random::<20>()?);

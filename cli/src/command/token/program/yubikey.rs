@@ -7,7 +7,7 @@ use serde_json::json;
 use tessera_client::{Client, InitRequest, Secret, TokenSelector, UserRef};
 
 use super::{hex, prompt_for_next_device, random, run, to_alphabet};
-use crate::exit::UsageError;
+use crate::exit::usage;
 use crate::output::{self, Format};
 
 pub(in crate::command::token) const EXAMPLES: &str = "Examples:
@@ -99,8 +99,8 @@ impl ProgramYubikeys {
         Ok(())
     }
 
-    fn check(&self) -> Result<(), UsageError> {
-        let usage_error = |text: &str| Err(UsageError(text.to_owned()));
+    fn check(&self) -> anyhow::Result<()> {
+        let usage_error = |text: &str| Err(usage(text));
         if self.digits == 7 {
             return usage_error("--digits must be 6 or 8");
         }
