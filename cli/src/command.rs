@@ -116,7 +116,7 @@ enum Command {
     ///
     /// No other saved session becomes the default: the next command needs `--url`, `tessera login --use` or a new
     /// login.
-    Logout(login::Logout),
+    Logout,
     /// Bootstrap a cluster, manage its nodes and show its status.
     #[command(subcommand)]
     Cluster(cluster::Cluster),
@@ -231,7 +231,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Completion(completion) => connection::block_on(completion.run(Cli::command(), connection)),
         Command::Manual(manual) => manual.run(Cli::command()),
         Command::Login(login) => connection::block_on(login.run(connection)),
-        Command::Logout(logout) => connection::block_on(logout.run(connection)),
+        Command::Logout => connection::block_on(login::logout(connection)),
         Command::Cluster(cluster) => cluster.run(&connection),
         #[cfg(feature = "server")]
         Command::Admin(admin::Admin::Recover(recover)) => recover.run(connection.format()),

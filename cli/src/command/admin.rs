@@ -25,7 +25,12 @@ pub(crate) enum Admin {
     #[command(
         after_help = "Example:\n  tessera admin add eve --role helpdesk --realm office --new-password -"
     )]
-    Add(AddArgs),
+    Add {
+        #[command(flatten)]
+        account: AddAdmin,
+        #[command(flatten)]
+        password: NewPassword,
+    },
     /// Remove a local administrator and end their sessions; the last one cannot be removed.
     ///
     /// Their role and setup tokens end, and their tokens are disabled and unassigned.
@@ -41,14 +46,6 @@ pub(crate) enum Admin {
     /// Manage API keys for scripts and integrations.
     #[command(subcommand)]
     ApiKey(ApiKey),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct AddArgs {
-    #[command(flatten)]
-    account: AddAdmin,
-    #[command(flatten)]
-    password: NewPassword,
 }
 
 #[derive(Args, Debug)]
@@ -85,20 +82,17 @@ pub(crate) enum ApiKey {
         tessera admin api-key create inventory --expires 90d \\\n    \
         --scope admin:read --scope audit:read"
     )]
-    Create(CreateArgs),
+    Create {
+        #[command(flatten)]
+        key: CreateApiKey,
+        /// Lifetime of the key: a number followed by s, m, h or d [default: no expiry]
+        #[arg(long, value_name = "TIME", value_parser = parse_duration)]
+        expires: Option<u64>,
+    },
     /// List API keys, without their secrets.
     List,
     /// Revoke an API key.
     Revoke(RevokeApiKey),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct CreateArgs {
-    #[command(flatten)]
-    key: CreateApiKey,
-    /// Lifetime of the key: a number followed by s, m, h or d [default: no expiry]
-    #[arg(long, value_name = "TIME", value_parser = parse_duration)]
-    expires: Option<u64>,
 }
 
 /// Parses a duration such as `90d` into seconds.
@@ -127,7 +121,7 @@ impl Admin {
             #[cfg(feature = "server")]
             Self::Recover(recover) => recover.run(format),
             Self::Role(command) => command.run(client, format).await,
-            Self::Add(AddArgs { mut account, password }) => {
+            Self::Add { mut account, password } => {
                 account.password = password.secret(&account.username)?;
                 let ((_, link), login) = (client.run_with_link(&account).await?, account.username);
                 role::review_new_admin(client, &login).await;
@@ -190,7 +184,7 @@ impl NewPassword {
 impl ApiKey {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::Create(CreateArgs { mut key, expires }) => {
+            Self::Create { mut key, expires } => {
                 key.lifetime = expires;
                 let new = client.run(&key).await?;
                 let value = json!({ "name": key.name, "key": new.key.expose(), "expires": new.expires });

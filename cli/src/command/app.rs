@@ -74,7 +74,7 @@ pub(crate) enum App {
 impl App {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::Add(add) => add.run(client, format).await,
+            Self::Add(add) => add.settings.run(client, format, Some(add.kind)).await,
             Self::Set(set) => set.run(client, format, None).await,
             Self::List => show::list(client, format).await,
             Self::Show { name } => show::show(client, format, &name).await,

@@ -59,7 +59,11 @@ pub(crate) enum Backup {
     /// Generate a random key for encrypting backups.
     #[command(after_help = "Example:\n  tessera backup new-key backup.key\n\n\
         Store the key separately from the backups, and keep a copy in a safe place.")]
-    NewKey(NewKey),
+    NewKey {
+        /// Key file to create; must not exist
+        #[arg(value_parser = output::file())]
+        file: PathBuf,
+    },
     /// Back up the running cluster, or a stopped node, to an encrypted file.
     ///
     /// The file is encrypted locally with AES-256-GCM, and gets its final name only after it has been read back and
@@ -99,13 +103,6 @@ pub(crate) enum Backup {
         empty data directory."
     )]
     Restore(Restore),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct NewKey {
-    /// Key file to create; must not exist
-    #[arg(value_parser = output::file())]
-    file: PathBuf,
 }
 
 /// The key or passphrase that encrypts a backup.
@@ -240,7 +237,7 @@ impl Backup {
         match self {
             Self::Enable(enable) => connection::block_on(enable.run(connection)),
             Self::Run => connection::block_on(run_job(connection)),
-            Self::NewKey(NewKey { file }) => {
+            Self::NewKey { file } => {
                 BackupKey::create(&file)?;
                 let text = format!("backup key file: {}", file.display());
                 output::result(connection.format(), &text, &json!({ "file": file.to_string_lossy() }))

@@ -22,7 +22,17 @@ pub(crate) enum Cert {
     #[command(after_help = "Example:\n  tessera cert ca --cluster-id $(uuidgen) \\\n    \
         --out cluster-ca.pem --key-out cluster-ca-key.pem\n\n\
         The CA's private key is needed only to issue certificates. Do not store it on the nodes.")]
-    Ca(Ca),
+    Ca {
+        /// Cluster ID
+        #[arg(long, value_name = "UUID")]
+        cluster_id: uuid::Uuid,
+        /// Output file for the CA certificate; copy it to every node
+        #[arg(long, value_name = "FILE", value_parser = output::file())]
+        out: PathBuf,
+        /// Output file for the CA's private key; do not copy it to the nodes
+        #[arg(long, value_name = "FILE", value_parser = output::file())]
+        key_out: PathBuf,
+    },
     /// Issue a node certificate.
     ///
     /// The certificate is valid for 825 days. The cluster ID and node ID must match the node's configuration.
@@ -32,19 +42,6 @@ pub(crate) enum Cert {
         --ca cluster-ca.pem --ca-key cluster-ca-key.pem \\\n    --out node.pem --key-out node-key.pem"
     )]
     Node(NodeCertificate),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Ca {
-    /// Cluster ID
-    #[arg(long, value_name = "UUID")]
-    cluster_id: uuid::Uuid,
-    /// Output file for the CA certificate; copy it to every node
-    #[arg(long, value_name = "FILE", value_parser = output::file())]
-    out: PathBuf,
-    /// Output file for the CA's private key; do not copy it to the nodes
-    #[arg(long, value_name = "FILE", value_parser = output::file())]
-    key_out: PathBuf,
 }
 
 #[derive(Args, Debug)]
@@ -75,11 +72,9 @@ pub(crate) struct NodeCertificate {
 impl Cert {
     pub(super) fn run(self, format: Format, ca: Option<PathBuf>) -> anyhow::Result<()> {
         match self {
-            Self::Ca(command) => {
-                certificates::new_ca(&command.cluster_id.to_string())?
-                    .create(&command.out, &command.key_out)?;
-                let subject = format!("CA of cluster {}", command.cluster_id);
-                report(format, &subject, &command.out, &command.key_out)
+            Self::Ca { cluster_id, out, key_out } => {
+                certificates::new_ca(&cluster_id.to_string())?.create(&out, &key_out)?;
+                report(format, &format!("CA of cluster {cluster_id}"), &out, &key_out)
             }
             Self::Node(command) => command.run(format, ca),
         }

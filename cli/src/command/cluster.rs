@@ -21,6 +21,7 @@ mod snapshot;
 mod status;
 
 use clap::Subcommand;
+use tessera_client::IssueJoinToken;
 
 use super::connection::{Connection, block_on};
 
@@ -43,7 +44,7 @@ pub(crate) enum Cluster {
         Node IDs are never reused. The node's certificate must contain the ID: `tessera cert node \
         --node-id ID`."
     )]
-    Token(join_token::Token),
+    Token(IssueJoinToken),
     /// Join this node to an existing cluster.
     ///
     /// The command waits by polling the node's URL, so pass `--ca` if a private CA signed its HTTPS certificate.
@@ -128,7 +129,7 @@ pub(crate) enum Cluster {
     Status(status::Status),
     /// Compare the state of all nodes; exit with 1 if they differ, or 3 if one is unreachable.
     #[command(after_help = "Examples:\n  tessera cluster compare\n  tessera cluster compare --json")]
-    Compare(compare::Compare),
+    Compare,
     /// Take a snapshot on one node or on all nodes.
     ///
     /// Nodes take snapshots automatically. A manual one shortens the log before a restart or a join.
@@ -146,7 +147,7 @@ impl Cluster {
         match self {
             #[cfg(feature = "server")]
             Self::Init(init) => block_on(init.run(connection)),
-            Self::Token(token) => connection.run(token, join_token::Token::run),
+            Self::Token(token) => connection.run(token, join_token::issue),
             #[cfg(feature = "server")]
             Self::Join(join) => block_on(join.run(connection)),
             #[cfg(feature = "server")]
@@ -160,7 +161,7 @@ impl Cluster {
                 connection.run(transfer, remove_and_transfer::TransferLeadership::run)
             }
             Self::Status(status) => connection.run(status, status::Status::run),
-            Self::Compare(compare) => block_on(compare.run(connection)),
+            Self::Compare => block_on(compare::run(connection)),
             Self::Snapshot(snapshot) => block_on(snapshot.run(connection)),
             Self::Leave(leave) => block_on(leave.run(connection)),
         }

@@ -6,9 +6,9 @@ mod entry;
 mod file;
 mod history;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use serde_json::json;
-use tessera_client::Client;
+use tessera_client::{Client, GetConfigHistory};
 
 use crate::output::{self, Format};
 
@@ -16,14 +16,20 @@ use crate::output::{self, Format};
 pub(crate) enum Config {
     /// Show one configuration entry, or all of them.
     #[command(after_help = "Examples:\n  tessera config get\n  tessera config get DefaultMaxFailCount")]
-    Get(Get),
+    Get {
+        /// Configuration key [default: all keys]
+        key: Option<String>,
+    },
     /// Set a configuration entry.
     ///
     /// Prints the old and new values on standard error. Unknown keys and invalid values are rejected.
     #[command(after_help = "Example:\n  tessera config set DefaultMaxFailCount 5")]
     Set(entry::Set),
     /// Delete a configuration entry, restoring its default.
-    Delete(Delete),
+    Delete {
+        /// Configuration key
+        key: String,
+    },
     /// List changes to settings, policies, realms and the rest of the configuration.
     ///
     /// The history keeps the latest 1,000 changes or 8 MiB, whichever is less. Old values are encrypted with the
@@ -31,7 +37,7 @@ pub(crate) enum Config {
     ///
     /// You need `system` read access, and access to the audit log to see who made a change.
     #[command(after_help = "Examples:\n  tessera config history\n  tessera config history policies.vpn")]
-    History(history::History),
+    History(GetConfigHistory),
     /// Show one change, or compare two versions.
     ///
     /// Secrets are masked, so if both sides of a field look equal, its secret changed. A change whose values exceed 1
@@ -93,29 +99,17 @@ pub(crate) enum Config {
     SecurityModule,
 }
 
-#[derive(Args, Debug)]
-pub(crate) struct Get {
-    /// Configuration key [default: all keys]
-    key: Option<String>,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Delete {
-    /// Configuration key
-    key: String,
-}
-
 impl Config {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::Get(Get { key: Some(key) }) => {
+            Self::Get { key: Some(key) } => {
                 let Some(value) = client.config_entry(&key).await? else {
                     anyhow::bail!("{key} is not set{}", entry::unset_hint(&key))
                 };
                 // Keys and certificates span multiple lines.
                 output::print_results(format, value.split('\n'), &json!({ key: value }))?;
             }
-            Self::Get(Get { key: None }) => {
+            Self::Get { key: None } => {
                 let entries = client.config().await?;
                 match format {
                     Format::Json => output::json(&entries)?,
@@ -129,8 +123,8 @@ impl Config {
                 }
             }
             Self::Set(command) => command.run(client, format).await?,
-            Self::Delete(Delete { key }) => entry::delete(client, format, &key).await?,
-            Self::History(command) => command.run(client, format).await?,
+            Self::Delete { key } => entry::delete(client, format, &key).await?,
+            Self::History(request) => history::list(&request, client, format).await?,
             Self::Diff(command) => command.run(client, format).await?,
             Self::Rollback(command) => command.run(client, format).await?,
             Self::Apply(command) => command.run(client, format).await?,

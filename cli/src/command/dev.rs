@@ -12,7 +12,6 @@ mod demo_intranet;
 mod kill_leader;
 mod process;
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -22,7 +21,7 @@ use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
 
-use self::data_dir::{ADMIN, DEFAULT_PATH, DevDir, Options};
+use self::data_dir::{ADMIN, DevDir, Options};
 use self::process::Children;
 use super::connection;
 use crate::output;
@@ -49,24 +48,8 @@ const FINAL_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) struct Dev {
     #[command(subcommand)]
     command: Option<Command>,
-    /// Number of nodes [default: 1, or the size of the existing cluster]
-    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u16).range(1..=9))]
-    nodes: Option<u16>,
-    /// Directory for keys, configuration, data and logs
-    #[arg(long, value_name = "DIR", default_value = DEFAULT_PATH)]
-    data_dir: PathBuf,
-    /// HTTP port of the first node [default: 7480]
-    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
-    http_port: Option<u16>,
-    /// Cluster port of the first node [default: 7580]
-    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
-    cluster_port: Option<u16>,
-    /// RADIUS login and accounting port of the first node [default: 7680, or none with --http-port]
-    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
-    radius_port: Option<u16>,
-    /// Password for the administrator `admin`, saved in the data directory [default: random]
-    #[arg(long, value_name = "PASSWORD")]
-    admin_password: Option<String>,
+    #[command(flatten)]
+    options: Options,
     /// Do not create the demo realms, users, groups, tokens, applications and helpdesk account
     ///
     /// Every demo user has the password `demo` and the PIN 1234. The demo portal asks for no second factor.
@@ -86,14 +69,7 @@ impl Dev {
         if let Some(Command::KillLeader(command)) = self.command {
             return connection::block_on(command.run());
         }
-        let options = Options {
-            nodes: self.nodes,
-            http_port: self.http_port,
-            cluster_port: self.cluster_port,
-            radius_port: self.radius_port,
-            admin_password: self.admin_password,
-        };
-        let directory = DevDir::plan(&self.data_dir, options)?;
+        let directory = DevDir::plan(self.options)?;
         directory.check_ports()?;
         let directory = directory.prepare()?;
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;

@@ -29,7 +29,7 @@ pub(crate) enum Key {
     #[command(flatten)]
     File(file::FileCommand),
     /// Show which nodes hold each key, and how many secrets it encrypts.
-    Status(Status),
+    Status,
     /// Switch to a new key that all nodes hold, and wait until all secrets are re-encrypted.
     ///
     /// Fails if a node is unreachable or lacks the key. All nodes switch at the same moment; the `active` line in the
@@ -43,9 +43,6 @@ pub(crate) enum Key {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Status {}
-
-#[derive(Args, Debug)]
 pub(crate) struct Rotate {
     /// ID of the key to switch to [default: the newest key on the contacted node]
     #[arg(long, value_name = "NUMBER")]
@@ -57,13 +54,13 @@ impl Key {
         match self {
             #[cfg(feature = "server")]
             Self::File(command) => command.run(connection.format()),
-            Self::Status(command) => connection.run(command, status),
+            Self::Status => connection.run((), status),
             Self::Rotate(rotate) => connection.run(rotate, Rotate::run),
         }
     }
 }
 
-async fn status(_: Status, client: &Client, format: Format) -> anyhow::Result<()> {
+async fn status((): (), client: &Client, format: Format) -> anyhow::Result<()> {
     let status = client.run(&GetKeyStatus).await?;
     let head = ["KEY", "CURRENT", "CHECK VALUE", "SECRETS", "PINS", "HELD BY", "NEEDED"];
     output::list(format, &json!(status), &head, status.keys.iter().map(|key| row(&status, key)))

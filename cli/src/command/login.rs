@@ -33,9 +33,6 @@ pub(crate) struct Login {
     chosen: Option<String>,
 }
 
-#[derive(Args, Debug)]
-pub(crate) struct Logout {}
-
 impl Login {
     pub(super) async fn run(&self, connection: Connection) -> anyhow::Result<()> {
         if self.list {
@@ -122,28 +119,26 @@ fn list(format: Format) -> anyhow::Result<()> {
     Ok(())
 }
 
-impl Logout {
-    pub(super) async fn run(&self, connection: Connection) -> anyhow::Result<()> {
-        let sessions = Connection::sessions()?;
-        // If there is only one session, end it regardless of TESSERA_URL.
-        let saved = sessions.for_urls(&connection.url).or_else(|| sessions.sole_session()).cloned();
-        let saved = saved.ok_or_else(|| connection.not_logged_in())?;
-        let path = session_file::path().context(session_file::NO_PATH)?;
-        // Authenticate with the session even if an API key is set.
-        let connection = Connection { url: saved.urls.clone(), api_key: None, ..connection };
-        let client = connection.with_session(&saved.urls, Some(saved.session))?;
-        let outcome = client.logout().await;
-        session_file::forget_session(&path, &saved.urls)?;
-        match outcome {
-            // An expired session counts as logged out.
-            Ok(()) | Err(ClientError::NotAuthenticated { .. }) => {}
-            Err(error) => {
-                return Err(error).context(
-                    "the local session was deleted, but the logout failed and the session may still be \
+pub(super) async fn logout(connection: Connection) -> anyhow::Result<()> {
+    let sessions = Connection::sessions()?;
+    // If there is only one session, end it regardless of TESSERA_URL.
+    let saved = sessions.for_urls(&connection.url).or_else(|| sessions.sole_session()).cloned();
+    let saved = saved.ok_or_else(|| connection.not_logged_in())?;
+    let path = session_file::path().context(session_file::NO_PATH)?;
+    // Authenticate with the session even if an API key is set.
+    let connection = Connection { url: saved.urls.clone(), api_key: None, ..connection };
+    let client = connection.with_session(&saved.urls, Some(saved.session))?;
+    let outcome = client.logout().await;
+    session_file::forget_session(&path, &saved.urls)?;
+    match outcome {
+        // An expired session counts as logged out.
+        Ok(()) | Err(ClientError::NotAuthenticated { .. }) => {}
+        Err(error) => {
+            return Err(error).context(
+                "the local session was deleted, but the logout failed and the session may still be \
                      valid on the server",
-                );
-            }
+            );
         }
-        output::result(connection.format(), "logged out", &json!({}))
     }
+    output::result(connection.format(), "logged out", &json!({}))
 }

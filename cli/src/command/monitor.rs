@@ -11,7 +11,13 @@ pub(crate) enum Monitor {
     /// Count tokens by realm and status.
     #[command(after_help = "Examples:\n  tessera monitor tokens\n  \
         tessera monitor tokens --status active --status 'assigned&inactive'")]
-    Tokens(Tokens),
+    Tokens {
+        #[command(flatten)]
+        realms: Realms,
+        /// Status to count: active, inactive, assigned, unassigned, or two joined by `&`; may be repeated
+        #[arg(long = "status", value_name = "STATUS")]
+        statuses: Vec<String>,
+    },
     /// Count accepted and rejected logins per hour, and the failure reasons.
     ///
     /// A login is a credential check over RADIUS or `/validate`. Challenges, status polls, confirmations from phones
@@ -40,19 +46,10 @@ pub(crate) struct Realms {
     realms: Vec<String>,
 }
 
-#[derive(Args, Debug)]
-pub(crate) struct Tokens {
-    #[command(flatten)]
-    realms: Realms,
-    /// Status to count: active, inactive, assigned, unassigned, or two joined by `&`; may be repeated
-    #[arg(long = "status", value_name = "STATUS")]
-    statuses: Vec<String>,
-}
-
 impl Monitor {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (path, realms, statuses) = match self {
-            Self::Tokens(tokens) => ("tokens", tokens.realms.realms, tokens.statuses),
+            Self::Tokens { realms, statuses } => ("tokens", realms.realms, statuses),
             Self::Logins { hours } => return print_logins(client, format, hours).await,
             Self::Users(realms) => ("userinfo", realms.realms, Vec::new()),
             Self::ActiveUsers(realms) => ("activeUsers", realms.realms, Vec::new()),

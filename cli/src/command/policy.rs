@@ -45,7 +45,10 @@ pub(crate) enum Policy {
     )]
     Set(Set),
     /// Show a policy.
-    Show(NameArgs),
+    Show {
+        /// Policy name
+        name: String,
+    },
     /// Delete policies.
     Delete(Delete),
     /// Export policies to a file.
@@ -134,12 +137,6 @@ pub(crate) struct Set {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct NameArgs {
-    /// Policy name
-    name: String,
-}
-
-#[derive(Args, Debug)]
 pub(crate) struct Delete {
     /// Policy names
     #[arg(required = true)]
@@ -204,7 +201,7 @@ impl Policy {
         match self {
             Self::List(list) => list.run(client, format).await,
             Self::Set(set) => set.run(client, format).await,
-            Self::Show(NameArgs { name }) => show(client, format, name).await,
+            Self::Show { name } => show(client, format, name).await,
             Self::Delete(delete) => delete.run(client, format).await,
             Self::Export(export) => export.run(client).await,
             Self::Import(import) => import.run(client, format).await,

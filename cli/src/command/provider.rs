@@ -17,7 +17,11 @@ const DEFAULTS: &str = "settings.Provider.Default.*";
 #[derive(Debug, Subcommand)]
 pub(crate) enum Provider {
     /// List providers.
-    List(List),
+    List {
+        /// Filter by provider type
+        #[arg(long = "type", value_name = "TYPE")]
+        sends: Option<ProviderType>,
+    },
     /// Show a provider's settings, with passwords masked.
     Show(NameArgs),
     /// Create or update a provider and test it; prompts for missing settings.
@@ -33,19 +37,23 @@ pub(crate) enum Provider {
     /// Remove a provider that no policy uses.
     ///
     /// The default provider can only be removed if it is the last of its type.
-    Remove(Remove),
+    Remove {
+        #[command(flatten)]
+        name: NameArgs,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
     /// Test a provider's connection and credentials, or send a test message.
     ///
     /// Without `--to`, nothing is sent.
     #[command(after_help = "Example:\n  tessera provider test gateway --to +49170111")]
-    Test(Test),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct List {
-    /// Filter by provider type
-    #[arg(long = "type", value_name = "TYPE")]
-    sends: Option<ProviderType>,
+    Test {
+        #[command(flatten)]
+        name: NameArgs,
+        /// Send a test message to this phone number or address
+        #[arg(long, value_name = "NUMBER|ADDRESS")]
+        to: Option<String>,
+    },
 }
 
 #[derive(Args, Debug)]
@@ -57,27 +65,10 @@ pub(crate) struct NameArgs {
     sends: Option<ProviderType>,
 }
 
-#[derive(Args, Debug)]
-pub(crate) struct Remove {
-    #[command(flatten)]
-    name: NameArgs,
-    #[command(flatten)]
-    confirmation: Confirmation,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Test {
-    #[command(flatten)]
-    name: NameArgs,
-    /// Send a test message to this phone number or address
-    #[arg(long, value_name = "NUMBER|ADDRESS")]
-    to: Option<String>,
-}
-
 impl Provider {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List(List { sends: kind }) => list(client, format, kind).await,
+            Self::List { sends } => list(client, format, sends).await,
             Self::Show(name) => show(format, &name.find(client).await?),
             Self::Add(add) => add.run(client, format).await,
             Self::SetDefault(name) => {
@@ -89,13 +80,13 @@ impl Provider {
                 let text = format!("{name} is the default {} provider", kind.name());
                 output::result(format, &text, &json!({ "name": name, "type": kind.name(), "default": true }))
             }
-            Self::Remove(Remove { name, confirmation }) => {
+            Self::Remove { name, confirmation } => {
                 let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
                 confirmation.confirm(&format!("Remove provider {name} and its stored password?"))?;
                 into_result(client.delete_provider(kind, &name).await?)?;
                 output::result(format, &format!("provider {name} removed"), &json!({ "removed": true }))
             }
-            Self::Test(Test { name, to }) => {
+            Self::Test { name, to } => {
                 let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
                 test(client, format, (kind, &name), to.as_deref()).await
             }

@@ -44,7 +44,15 @@ pub(crate) enum Realm {
     /// The realm `linotp_admins` and its resolver `LinOTP_local_admins` hold the administrators, and cannot be
     /// deleted or separated.
     #[command(after_help = "Example:\n  tessera realm delete demo")]
-    Delete(Delete),
+    Delete {
+        /// Realm name
+        name: String,
+        #[command(flatten)]
+        confirmation: Confirmation,
+        /// Show the impact on the last week's logins, but change nothing
+        #[arg(long)]
+        dry_run: bool,
+    },
     /// Show, set or clear the default realm, used when a login does not specify one.
     #[command(
         after_help = "Examples:\n  tessera realm default\n  tessera realm default demo\n  tessera realm default --clear"
@@ -80,17 +88,6 @@ pub(crate) struct Alias {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Delete {
-    /// Realm name
-    name: String,
-    #[command(flatten)]
-    confirmation: Confirmation,
-    /// Show the impact on the last week's logins, but change nothing
-    #[arg(long)]
-    dry_run: bool,
-}
-
-#[derive(Args, Debug)]
 pub(crate) struct DefaultRealm {
     /// Realm to make the default
     #[arg(conflicts_with = "clear")]
@@ -110,17 +107,16 @@ impl Realm {
             Self::Set(set) if set.enforce => set.run(client, format).await,
             Self::Set(set) => set.run(&client.strict(), format).await,
             Self::Alias(alias) => alias.run(client, format).await,
-            Self::Delete(delete) => {
-                if delete.dry_run {
-                    return impact::dry_run(client, format, DraftChange::DeleteRealm(&delete.name), false)
-                        .await;
+            Self::Delete { name, confirmation, dry_run } => {
+                if dry_run {
+                    return impact::dry_run(client, format, DraftChange::DeleteRealm(&name), false).await;
                 }
-                if delete.confirmation.needs_prompt() {
-                    delete.confirmation.confirm(&deletion_prompt(client, &delete.name).await?)?;
+                if confirmation.needs_prompt() {
+                    confirmation.confirm(&deletion_prompt(client, &name).await?)?;
                 }
-                let deleted = client.delete_realm(&delete.name).await?;
-                anyhow::ensure!(deleted, "realm {} not found", delete.name);
-                output::result(format, &format!("realm {} deleted", delete.name), &json!({ "deleted": true }))
+                let deleted = client.delete_realm(&name).await?;
+                anyhow::ensure!(deleted, "realm {name} not found");
+                output::result(format, &format!("realm {name} deleted"), &json!({ "deleted": true }))
             }
             Self::Default(default) => default.run(client, format).await,
         }

@@ -15,16 +15,42 @@ use crate::output::{self, Format};
 pub(crate) enum Report {
     /// List recorded token counts.
     #[command(after_help = "Example:\n  tessera report list --realm demo --since 2026-11-01")]
-    List(List),
+    List {
+        #[command(flatten)]
+        filters: Filters,
+        /// Show only reports since this day
+        #[arg(long, value_name = "DAY", value_parser = parse_day)]
+        since: Option<String>,
+    },
     /// Show the highest token count ever recorded.
     Maximum(Filters),
     /// Show the highest token count in a period.
     #[command(after_help = "Example:\n  tessera report period --from 2026-11-01 --to 2026-12-01")]
-    Period(Period),
+    Period {
+        #[command(flatten)]
+        filters: Filters,
+        /// First day of the period
+        #[arg(long, value_name = "DAY", value_parser = parse_day)]
+        from: Option<String>,
+        /// End of the period (exclusive)
+        #[arg(long, value_name = "DAY", value_parser = parse_day)]
+        to: Option<String>,
+    },
     /// Delete recorded token counts.
     #[command(after_help = "Examples:\n  tessera report delete --before 2026-01-01 --status '*'\n  \
         tessera report delete --all --realm demo")]
-    Delete(Delete),
+    Delete {
+        #[command(flatten)]
+        filters: Filters,
+        /// Delete reports older than this day
+        #[arg(long, value_name = "DAY", value_parser = parse_day, required_unless_present = "all")]
+        before: Option<String>,
+        /// Delete all reports, regardless of age
+        #[arg(long, conflicts_with = "before")]
+        all: bool,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
 }
 
 /// The realm and status filters shared by all report commands.
@@ -37,41 +63,6 @@ pub(crate) struct Filters {
     /// inactive, assigned and unassigned can be combined with `&`. May be repeated
     #[arg(long = "status", value_name = "STATUS")]
     statuses: Vec<String>,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct List {
-    #[command(flatten)]
-    filters: Filters,
-    /// Show only reports since this day
-    #[arg(long, value_name = "DAY", value_parser = parse_day)]
-    since: Option<String>,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Period {
-    #[command(flatten)]
-    filters: Filters,
-    /// First day of the period
-    #[arg(long, value_name = "DAY", value_parser = parse_day)]
-    from: Option<String>,
-    /// End of the period (exclusive)
-    #[arg(long, value_name = "DAY", value_parser = parse_day)]
-    to: Option<String>,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Delete {
-    #[command(flatten)]
-    filters: Filters,
-    /// Delete reports older than this day
-    #[arg(long, value_name = "DAY", value_parser = parse_day, required_unless_present = "all")]
-    before: Option<String>,
-    /// Delete all reports, regardless of age
-    #[arg(long, conflicts_with = "before")]
-    all: bool,
-    #[command(flatten)]
-    confirmation: Confirmation,
 }
 
 /// Converts a date to the server's format. A time of day is rounded down to midnight, to avoid deleting newer reports.
@@ -99,23 +90,23 @@ impl Filters {
 
 impl Report {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        if let Self::Delete(delete) = &self {
-            delete.confirmation.confirm("Delete these reports?")?;
+        if let Self::Delete { confirmation, .. } = &self {
+            confirmation.confirm("Delete these reports?")?;
         }
         let admin = connection.connect().await?;
         let client = &admin.client;
         let (value, print): (Value, fn(&Value)) = match self {
-            Self::List(List { filters, since }) => {
+            Self::List { filters, since } => {
                 (filters.call(client, Method::Get, "/reporting/show", &[("date", since)]).await?, print_list)
             }
             Self::Maximum(filters) => {
                 (filters.call(client, Method::Get, "/reporting/maximum", &[]).await?, print_maximum)
             }
-            Self::Period(Period { filters, from, to }) => {
+            Self::Period { filters, from, to } => {
                 let days = [("from", from), ("to", to)];
                 (filters.call(client, Method::Get, "/reporting/period", &days).await?, print_period)
             }
-            Self::Delete(Delete { filters, before, .. }) => {
+            Self::Delete { filters, before, .. } => {
                 let path =
                     if before.is_some() { "/reporting/delete_before" } else { "/reporting/delete_all" };
                 let count = filters.call(client, Method::Post, path, &[("date", before)]).await?;

@@ -3,7 +3,7 @@
 mod add;
 mod replace;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use serde_json::{Value, json};
 use tessera_client::{Client, Method, ResolverCheck, ResolverReport};
 use tessera_core::resolver::failure::FailureCause;
@@ -20,7 +20,10 @@ pub(crate) enum Resolver {
     /// List resolvers.
     List,
     /// Show a resolver's parameters.
-    Show(NameArgs),
+    Show {
+        /// Resolver name
+        name: String,
+    },
     /// Create or update a resolver and test it; prompts for missing settings.
     ///
     /// An existing resolver keeps the settings that you omit. Enter its password again when you change the server,
@@ -34,14 +37,24 @@ pub(crate) enum Resolver {
     /// It also reports mapped attributes and columns that are missing.
     ///
     /// If the test fails, the exit code is 1 and `--json` prints `name`, `cause` and `error`.
-    Test(NameArgs),
+    Test {
+        /// Resolver name
+        name: String,
+    },
     /// Create or update a resolver for a passwd-format file.
     #[command(
         name = "add-passwd",
         after_help = "Example:\n  tessera resolver add-passwd files /etc/tessera/users\n\n\
         The file must exist at this path on every node."
     )]
-    AddPasswd(AddPasswd),
+    AddPasswd {
+        /// Resolver name
+        name: String,
+        /// Path of the file on every node
+        file: String,
+        #[command(flatten)]
+        test_first: TestFirst,
+    },
     /// Put a new resolver in the place of an old one, everywhere and at once.
     ///
     /// Moves tokens, blocks, realms, applications, policies and roles. Users are matched by login, and groups by ID or name.
@@ -53,7 +66,12 @@ pub(crate) enum Resolver {
     )]
     Replace(replace::Replace),
     /// Delete a resolver that no realm uses.
-    Delete(Delete),
+    Delete {
+        /// Resolver name
+        name: String,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
 }
 
 /// Extracts the name from a specification such as `useridresolver.SQLIdResolver.IdResolver.staff`.
@@ -101,46 +119,22 @@ pub(super) async fn note_links(client: &Client, name: &str) {
     }
 }
 
-#[derive(Args, Debug)]
-pub(crate) struct NameArgs {
-    /// Resolver name
-    name: String,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Delete {
-    /// Resolver name
-    name: String,
-    #[command(flatten)]
-    confirmation: Confirmation,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct AddPasswd {
-    /// Resolver name
-    name: String,
-    /// Path of the file on every node
-    file: String,
-    #[command(flatten)]
-    test_first: TestFirst,
-}
-
 impl Resolver {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::List => list(client, format).await,
-            Self::Show(NameArgs { name }) => show(client, format, &name).await,
+            Self::Show { name } => show(client, format, &name).await,
             Self::Add(add) => add.run(client, format).await,
             Self::Replace(replace) => replace.run(client, format).await,
-            Self::Test(NameArgs { name }) => test(client, format, &name).await,
-            Self::AddPasswd(AddPasswd { name, file, test_first }) => {
+            Self::Test { name } => test(client, format, &name).await,
+            Self::AddPasswd { name, file, test_first } => {
                 let exists = client.resolver(&name).await?.is_some();
                 let draft =
                     Draft { name: &name, kind: "passwdresolver", exists, parameters: &[("fileName", &file)] };
                 draft.save(client, format, Some(test_first)).await?;
                 output::result(format, &format!("resolver {name} set"), &json!({ "name": name }))
             }
-            Self::Delete(Delete { name, confirmation }) => {
+            Self::Delete { name, confirmation } => {
                 confirmation.confirm(&format!(
                     "Delete resolver {name}, including its imported users or stored password?"
                 ))?;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use serde_json::json;
 use tessera_client::Client;
 
@@ -15,13 +15,10 @@ pub(crate) enum Support {
     Show,
     /// Install a subscription file.
     #[command(after_help = "Example:\n  tessera support install subscription.pem")]
-    Install(Install),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Install {
-    /// Subscription file
-    file: PathBuf,
+    Install {
+        /// Subscription file
+        file: PathBuf,
+    },
 }
 
 impl Support {
@@ -40,7 +37,7 @@ impl Support {
                     }
                 }
             }
-            Self::Install(Install { file }) => {
+            Self::Install { file } => {
                 let text = super::prompt::read_text(file)?;
                 let read = async || {
                     let entries = client.support_info().await?;

@@ -151,10 +151,22 @@ pub(crate) enum Token {
     Challenges(lookup::Challenges),
     /// Resynchronise a token using two consecutive OTPs.
     #[command(after_help = "Example:\n  tessera token resync OATH0001 755224 287082")]
-    Resync(Resync),
+    Resync {
+        /// Serial number
+        serial: String,
+        /// First OTP
+        otp1: String,
+        /// Second, consecutive OTP
+        otp2: String,
+    },
     /// Activate a token enrolled with `init --verify` by checking its first OTP.
     #[command(after_help = "Example:\n  tessera token verify TOTP0001 755224")]
-    Verify(Verify),
+    Verify {
+        /// Serial number
+        serial: String,
+        /// OTP shown by the device, without the PIN
+        otp: String,
+    },
     /// Test a login with a PIN and OTP; this consumes the OTP.
     ///
     /// This needs no administrator login. The exit code is 1 if the login is rejected.
@@ -193,24 +205,6 @@ impl OwnerOptions {
 pub(crate) struct Serial {
     /// Serial number
     serial: String,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Resync {
-    /// Serial number
-    serial: String,
-    /// First OTP
-    otp1: String,
-    /// Second, consecutive OTP
-    otp2: String,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Verify {
-    /// Serial number
-    serial: String,
-    /// OTP shown by the device, without the PIN
-    otp: String,
 }
 
 #[derive(Args, Debug)]
@@ -281,7 +275,7 @@ impl Token {
             Self::When(when) => when.run(client, format).await,
             Self::Owner(Serial { serial }) => lookup::owner(client, format, &serial).await,
             Self::Challenges(challenges) => challenges.run(client, format).await,
-            Self::Resync(Resync { serial, otp1, otp2 }) => {
+            Self::Resync { serial, otp1, otp2 } => {
                 let found = client.resync_token(&TokenSelector::serial(&serial), &otp1, &otp2).await?;
                 anyhow::ensure!(
                     found,
@@ -289,7 +283,7 @@ impl Token {
                 );
                 output::result(format, &format!("{serial} resynchronised"), &json!({ "serial": serial }))
             }
-            Self::Verify(Verify { serial, otp }) => {
+            Self::Verify { serial, otp } => {
                 anyhow::ensure!(
                     client.verify_token(&serial, &otp).await?,
                     "{otp} is not a valid OTP for {serial}"

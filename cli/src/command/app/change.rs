@@ -18,9 +18,9 @@ use crate::output::{self, Format};
 pub(crate) struct Add {
     /// How the application connects; `linotp` follows the policies, as LinOTP and privacyIDEA do, and needs no key
     #[arg(long = "type", value_name = "TYPE")]
-    kind: ApplicationKind,
+    pub(super) kind: ApplicationKind,
     #[command(flatten)]
-    settings: Set,
+    pub(super) settings: Set,
 }
 
 #[derive(Args, Debug)]
@@ -54,12 +54,6 @@ fn parse_group(name: &str) -> Result<GroupChoice, &'static str> {
         return Err("expected a group name; use --everyone to admit the whole realm");
     }
     Ok(name.into())
-}
-
-impl Add {
-    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        self.settings.run(client, format, Some(self.kind)).await
-    }
 }
 
 impl Set {

@@ -1,6 +1,5 @@
 //! `tessera cluster compare`: check that all nodes hold the same state.
 
-use clap::Args;
 use tessera_client::CompareStates;
 use tessera_client::{NodeStatus, StateComparison};
 
@@ -8,20 +7,15 @@ use crate::command::connection::Connection;
 use crate::exit::CheckIncomplete;
 use crate::output::{self, DIGEST_CHARS};
 
-#[derive(Args, Debug)]
-pub(crate) struct Compare {}
-
-impl Compare {
-    pub(super) async fn run(self, connection: &Connection) -> anyhow::Result<()> {
-        let admin = connection.connect().await?;
-        // The server must respond before the client's own timeout expires.
-        let limit = connection.timeout.saturating_sub(2).max(1);
-        let comparison = admin.client.run(&CompareStates { limit: Some(limit) }).await?;
-        let head = ["ID", "LOG INDEX", "DIGEST", "STATE"];
-        output::list(connection.format(), &comparison, &head, rows(&comparison))?;
-        admin.finish()?;
-        ensure_equal(&comparison)
-    }
+pub(super) async fn run(connection: &Connection) -> anyhow::Result<()> {
+    let admin = connection.connect().await?;
+    // The server must respond before the client's own timeout expires.
+    let limit = connection.timeout.saturating_sub(2).max(1);
+    let comparison = admin.client.run(&CompareStates { limit: Some(limit) }).await?;
+    let head = ["ID", "LOG INDEX", "DIGEST", "STATE"];
+    output::list(connection.format(), &comparison, &head, rows(&comparison))?;
+    admin.finish()?;
+    ensure_equal(&comparison)
 }
 
 fn rows(comparison: &StateComparison) -> impl Iterator<Item = Vec<String>> {

@@ -15,12 +15,6 @@ use crate::output::{self, Format};
 const REPLACE_TOKEN_LIFETIME_SECONDS: u64 = 3600;
 
 #[derive(Args, Debug)]
-pub(crate) struct Token {
-    #[command(flatten)]
-    request: IssueJoinToken,
-}
-
-#[derive(Args, Debug)]
 pub(crate) struct Replace {
     /// ID of the node to replace
     #[arg(value_name = "OLD")]
@@ -55,11 +49,8 @@ fn next_steps(node: u64) -> String {
     )
 }
 
-impl Token {
-    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let token = client.run(&self.request).await?;
-        show(&token, format)
-    }
+pub(super) async fn issue(request: IssueJoinToken, client: &Client, format: Format) -> anyhow::Result<()> {
+    show(&client.run(&request).await?, format)
 }
 
 impl Replace {

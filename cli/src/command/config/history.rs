@@ -11,27 +11,19 @@ use crate::command::what_changed::diff_lines;
 use crate::impact;
 use crate::output::{self, Format};
 
-#[derive(Args, Debug)]
-pub(crate) struct History {
-    #[command(flatten)]
-    request: GetConfigHistory,
-}
-
-impl History {
-    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let history = client.run(&self.request).await?;
-        if matches!(format, Format::Json) {
-            return output::json(&history);
-        }
-        output::table_with_long_text(
-            &["VERSION", "TIME", "ADMINISTRATOR", "ACTION", "ITEMS"],
-            history.changes.into_iter().map(row),
-        );
-        if history.has_more {
-            output::note("there are older changes; raise --limit to see them");
-        }
-        Ok(())
+pub(super) async fn list(request: &GetConfigHistory, client: &Client, format: Format) -> anyhow::Result<()> {
+    let history = client.run(request).await?;
+    if matches!(format, Format::Json) {
+        return output::json(&history);
     }
+    output::table_with_long_text(
+        &["VERSION", "TIME", "ADMINISTRATOR", "ACTION", "ITEMS"],
+        history.changes.into_iter().map(row),
+    );
+    if history.has_more {
+        output::note("there are older changes; raise --limit to see them");
+    }
+    Ok(())
 }
 
 fn row(change: ConfigChange) -> Vec<String> {

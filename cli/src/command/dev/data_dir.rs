@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::thread::available_parallelism;
 
 use anyhow::Context as _;
+use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tessera_core::text::shell::shell_quote;
@@ -29,14 +30,27 @@ const RADIUS_PORT: u16 = 7680;
 /// Letters and digits that are not easily confused.
 const PASSWORD_ALPHABET: &[u8; 32] = b"abcdefghijkmnpqrstuvwxyz23456789";
 
-/// Settings from the command line. Unset ones come from the existing directory or a default.
-#[derive(Clone, Debug, Default)]
+// Unset options come from the existing directory or a default.
+#[derive(Args, Debug, Default)]
 pub(super) struct Options {
-    pub(super) nodes: Option<u16>,
-    pub(super) http_port: Option<u16>,
-    pub(super) cluster_port: Option<u16>,
-    pub(super) radius_port: Option<u16>,
-    pub(super) admin_password: Option<String>,
+    /// Number of nodes [default: 1, or the size of the existing cluster]
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u16).range(1..=9))]
+    nodes: Option<u16>,
+    /// Directory for keys, configuration, data and logs
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_PATH)]
+    data_dir: PathBuf,
+    /// HTTP port of the first node [default: 7480]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
+    http_port: Option<u16>,
+    /// Cluster port of the first node [default: 7580]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
+    cluster_port: Option<u16>,
+    /// RADIUS login and accounting port of the first node [default: 7680, or none with --http-port]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..=65000))]
+    radius_port: Option<u16>,
+    /// Password for the administrator `admin`, saved in the data directory [default: random]
+    #[arg(long, value_name = "PASSWORD")]
+    admin_password: Option<String>,
 }
 
 /// The contents of `dev.json`: settings that must not change when the cluster restarts.
@@ -89,8 +103,8 @@ fn threads_per_node(processors: usize, nodes: u16) -> usize {
 impl DevDir {
     /// Loads the directory's settings, or chooses them for a new directory. Nothing is written yet, so that the user
     /// can retry with different settings if startup fails.
-    pub(super) fn plan(path: &Path, options: Options) -> anyhow::Result<Self> {
-        let path = std::path::absolute(path)?;
+    pub(super) fn plan(options: Options) -> anyhow::Result<Self> {
+        let path = std::path::absolute(&options.data_dir)?;
         let state_file = path.join("dev.json");
         let state = match secret_file::read_secret(&state_file, BYTES_MAX) {
             Ok(content) => {
@@ -112,7 +126,7 @@ impl DevDir {
             "{} has no development cluster; pass --data-dir",
             path.display()
         );
-        Self::plan(path, Options::default())
+        Self::plan(Options { data_dir: path.into(), ..Options::default() })
     }
 
     /// Creates the directory and any missing files.
@@ -366,7 +380,7 @@ mod tests {
     use super::*;
 
     fn prepare_dir(path: &Path, options: Options) -> anyhow::Result<DevDir> {
-        DevDir::plan(path, options)?.prepare()
+        DevDir::plan(Options { data_dir: path.into(), ..options })?.prepare()
     }
 
     #[test]
@@ -377,13 +391,7 @@ mod tests {
     }
 
     fn options() -> Options {
-        Options {
-            radius_port: None,
-            nodes: Some(3),
-            http_port: Some(17480),
-            cluster_port: Some(17580),
-            admin_password: None,
-        }
+        Options { nodes: Some(3), http_port: Some(17480), cluster_port: Some(17580), ..Options::default() }
     }
 
     #[test]
