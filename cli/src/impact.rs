@@ -8,7 +8,7 @@ use crate::output::{self, Format};
 /// The number of names per group. JSON output has all of them.
 const NAMES_MAX: usize = 20;
 
-pub(crate) fn lines(impact: &Impact) -> Vec<String> {
+fn lines(impact: &Impact) -> Vec<String> {
     let mut lines = vec![impact.summary.clone()];
     for group in &impact.groups {
         lines.push(format!("  {}", group.message));
@@ -29,6 +29,10 @@ pub(crate) fn note(impact: Option<&Impact>) {
     impact.into_iter().flat_map(lines).for_each(|line| output::note(&line));
 }
 
+pub(crate) fn dry_run_lines(impact: Option<&Impact>) -> impl Iterator<Item = String> {
+    impact.into_iter().flat_map(lines).chain(["dry run: nothing was changed".to_owned()])
+}
+
 /// Implements `--dry-run` for a change to policies or realms.
 pub(crate) async fn dry_run(
     client: &Client,
@@ -37,6 +41,5 @@ pub(crate) async fn dry_run(
     enforce: bool,
 ) -> anyhow::Result<()> {
     let impact = client.preview_impact(change, enforce).await?;
-    let text = lines(&impact).into_iter().chain(["dry run: nothing was changed".to_owned()]);
-    output::print_results(format, text, &json!({ "dry_run": true, "impact": impact }))
+    output::print_results(format, dry_run_lines(Some(&impact)), &json!({ "dry_run": true, "impact": impact }))
 }

@@ -111,16 +111,12 @@ impl Config {
             }
             Self::Get { key: None } => {
                 let entries = client.config().await?;
-                match format {
-                    Format::Json => output::json(&entries)?,
-                    Format::Text => {
-                        // Use the table layout for long text, because values can be certificates or ciphertexts.
-                        output::table_with_long_text(
-                            &["KEY", "VALUE"],
-                            entries.into_iter().map(|(key, value)| vec![key, value]),
-                        );
-                    }
+                if format == Format::Json {
+                    return output::json(&entries);
                 }
+                // Use the table layout for long text, because values can be certificates or ciphertexts.
+                let rows = entries.into_iter().map(|(key, value)| vec![key, value]);
+                output::table_with_long_text(&["KEY", "VALUE"], rows);
             }
             Self::Set(command) => command.run(client, format).await?,
             Self::Delete { key } => entry::delete(client, format, &key).await?,

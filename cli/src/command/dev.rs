@@ -81,7 +81,7 @@ async fn run(mut directory: DevDir, with_demo: bool) -> anyhow::Result<()> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     let mut children = Children::start(&directory)?;
-    directory.write_cluster_file(&children.pids())?;
+    directory.write_cluster_file(&children.pids)?;
     directory.write_shell_environment(&std::env::current_exe()?)?;
     let result = tokio::select! {
         result = bring_up(&mut directory, &mut children, with_demo) => result.map(|()| true),
@@ -91,7 +91,7 @@ async fn run(mut directory: DevDir, with_demo: bool) -> anyhow::Result<()> {
     if matches!(result, Ok(true)) {
         loop {
             tokio::select! {
-                Some(exited) = children.next_exit() => output::note(&exited),
+                Some(exited) = children.exits.recv() => output::note(&exited),
                 _ = interrupt.recv() => break,
                 _ = terminate.recv() => break,
             }
@@ -197,7 +197,7 @@ async fn wait_until_ready(
         if nodes.iter().all(|node| node.healthy) {
             return Ok(());
         }
-        if let Some(exited) = children.try_next_exit() {
+        if let Ok(exited) = children.exits.try_recv() {
             anyhow::bail!("{exited}");
         }
         if Instant::now() > deadline {

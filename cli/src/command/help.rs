@@ -25,25 +25,20 @@ const JSON_FOOTER: &str = "Use --json for machine-readable output.";
 /// Lists the connection options only in the top-level help. Every command accepts them, but they would crowd out the
 /// command's own options.
 pub(super) fn hide_global_options(root: Command) -> Command {
-    let shared: Vec<clap::Arg> =
-        root.get_arguments().filter(|option| option.is_global_set()).cloned().collect();
-    let hidden: Vec<clap::Arg> = shared.into_iter().map(|option| option.hide(true)).collect();
-    map_subcommands(root, &|name, command| decorate(command, &hidden, name))
+    let shared = root.get_arguments().filter(|option| option.is_global_set());
+    let hidden: Vec<clap::Arg> = shared.map(|option| option.clone().hide(true)).collect();
+    root.mut_subcommands(|command| decorate(command, &hidden, ""))
 }
 
-fn map_subcommands(command: Command, change: &dyn Fn(&str, Command) -> Command) -> Command {
-    let names: Vec<String> = command.get_subcommands().map(|inner| inner.get_name().to_owned()).collect();
-    names.iter().fold(command, |command, name| command.mut_subcommand(name, |inner| change(name, inner)))
-}
-
-/// Adds the hidden options and the footer to a command and its subcommands. `path` is the command as typed
-/// after `tessera`.
-fn decorate(command: Command, hidden: &[clap::Arg], path: &str) -> Command {
+/// Adds the hidden options and the footer to a command and its subcommands. `parents` is what is typed
+/// between `tessera` and the command.
+fn decorate(command: Command, hidden: &[clap::Arg], parents: &str) -> Command {
+    let path = format!("{parents}{}", command.get_name());
     let command = command.args(hidden);
     if command.has_subcommands() {
-        return map_subcommands(command, &|name, inner| decorate(inner, hidden, &format!("{path} {name}")));
+        return command.mut_subcommands(|inner| decorate(inner, hidden, &format!("{path} ")));
     }
-    let Some(shared) = footer(path) else { return command };
+    let Some(shared) = footer(&path) else { return command };
     match command.get_after_help().map(ToString::to_string) {
         None => command.after_help(shared),
         Some(text) => command.after_help(format!("{text}\n\n{shared}")),

@@ -104,19 +104,17 @@ fn select_session(url: &str, connection: &Connection) -> anyhow::Result<()> {
 fn list(format: Format) -> anyhow::Result<()> {
     let sessions = Connection::sessions()?;
     // If no URL is given, use the most recent session.
-    let last = sessions.for_urls(&[]).map(|saved| saved.urls.clone());
-    let rows = sessions.all().map(|saved| (saved, last.as_ref() == Some(&saved.urls)));
-    if format == Format::Json {
-        let rows = rows.map(
-            |(saved, is_last)| json!({ "urls": saved.urls, "user": saved.session.user, "last": is_last }),
-        );
-        return output::json(&rows.collect::<Vec<Value>>());
-    }
-    let rows = rows.map(|(saved, is_last)| {
-        vec![saved.urls.join(" "), saved.session.user.clone(), if is_last { "yes" } else { "" }.to_owned()]
+    let last = sessions.for_urls(&[]).map(|saved| &saved.urls);
+    let is_last = |saved: &SavedSession| last == Some(&saved.urls);
+    let as_json = |saved: &SavedSession| json!({ "urls": saved.urls, "user": saved.session.user, "last": is_last(saved) });
+    let rows = sessions.all().map(|saved| {
+        vec![
+            saved.urls.join(" "),
+            saved.session.user.clone(),
+            if is_last(saved) { "yes" } else { "" }.to_owned(),
+        ]
     });
-    output::table(&["URL", "USER", "LAST LOGIN"], rows);
-    Ok(())
+    output::list(format, &Value::from_iter(sessions.all().map(as_json)), &["URL", "USER", "LAST LOGIN"], rows)
 }
 
 pub(super) async fn logout(connection: Connection) -> anyhow::Result<()> {

@@ -110,21 +110,15 @@ pub(super) fn prompt_for_new_secret(description: &str) -> anyhow::Result<Secret>
 
 /// Asks a yes/no question that defaults to no.
 pub(super) fn ask_yes_no(question: &str) -> anyhow::Result<bool> {
-    ask_with_default(question, false)
+    output::print_prompt(&format!("{question} [y/N] "));
+    let answer = input::line(stdin().lock()).context("cannot read the input")?.unwrap_or_default();
+    Ok(matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes"))
 }
 
 /// Asks a yes/no question, and returns an error if the user declines.
 pub(super) fn confirm(question: &str) -> anyhow::Result<()> {
     anyhow::ensure!(ask_yes_no(question)?, "cancelled; nothing was changed");
     Ok(())
-}
-
-/// Asks a yes/no question. An empty answer selects `default`.
-pub(super) fn ask_with_default(question: &str, default: bool) -> anyhow::Result<bool> {
-    output::print_prompt(&format!("{question} [{}] ", if default { "Y/n" } else { "y/N" }));
-    let answer = input::line(stdin().lock()).context("cannot read the input")?.unwrap_or_default();
-    let answer = answer.trim().to_ascii_lowercase();
-    Ok(if answer.is_empty() { default } else { matches!(answer.as_str(), "y" | "yes") })
 }
 
 /// The `--yes` flag for commands that cannot be undone.
@@ -160,8 +154,8 @@ pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
         } else {
             format!("{question} [{suggestion}]: ")
         });
-        let answer = line()?;
-        let answer = answer.trim();
+        let line = input::line(stdin().lock()).context("cannot read the input")?;
+        let answer = line.as_deref().context("unexpected end of input")?.trim();
         if !answer.is_empty() {
             return Ok(answer.to_owned());
         }
@@ -179,8 +173,4 @@ pub(super) fn prompt_secret(question: &str) -> anyhow::Result<Secret> {
     let answer = terminal::read_hidden(|| output::print_prompt(&format!("{question}: ")));
     output::note("");
     answer
-}
-
-fn line() -> anyhow::Result<String> {
-    input::line(stdin().lock()).context("cannot read the input")?.context("unexpected end of input")
 }

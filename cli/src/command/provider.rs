@@ -73,17 +73,15 @@ impl Provider {
             Self::Add(add) => add.run(client, format).await,
             Self::SetDefault(name) => {
                 let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
-                into_result(
-                    what_changed::in_config(client, &[DEFAULTS], client.set_default_provider(kind, &name))
-                        .await?,
-                )?;
+                let change = client.set_default_provider(kind, &name);
+                what_changed::in_config(client, &[DEFAULTS], change).await?.map_err(anyhow::Error::msg)?;
                 let text = format!("{name} is the default {} provider", kind.name());
                 output::result(format, &text, &json!({ "name": name, "type": kind.name(), "default": true }))
             }
             Self::Remove { name, confirmation } => {
                 let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
                 confirmation.confirm(&format!("Remove provider {name} and its stored password?"))?;
-                into_result(client.delete_provider(kind, &name).await?)?;
+                client.delete_provider(kind, &name).await?.map_err(anyhow::Error::msg)?;
                 output::result(format, &format!("provider {name} removed"), &json!({ "removed": true }))
             }
             Self::Test { name, to } => {
@@ -92,11 +90,6 @@ impl Provider {
             }
         }
     }
-}
-
-/// Converts a failure message from the server into an error.
-fn into_result(outcome: Result<(), String>) -> anyhow::Result<()> {
-    outcome.map_err(anyhow::Error::msg)
 }
 
 /// Tests a provider and prints the result. Returns an error if the test fails.

@@ -293,22 +293,19 @@ fn shutdown_grace(commit_timeout: Duration) -> Duration {
 }
 
 fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
-    let proxies: Result<Vec<Network>, _> =
-        config.http.trusted_proxies.iter().map(|text| text.parse()).collect();
-    let trusted: Result<Vec<Network>, _> =
-        config.limits.trusted_clients.iter().map(|text| text.parse()).collect();
-    let metrics_clients: Result<Vec<Network>, _> =
-        config.http.metrics_clients.iter().map(|text| text.parse()).collect();
+    let networks =
+        |texts: &[String]| texts.iter().map(|text| text.parse()).collect::<Result<Vec<Network>, _>>();
     let limits = Limits {
         client_refusals: config.limits.client_refusals,
         refusals_per_user: config.limits.user_refusals,
-        trusted_networks: trusted.context("limits.trusted_clients")?,
+        trusted_networks: networks(&config.limits.trusted_clients).context("limits.trusted_clients")?,
     };
+    let proxies = networks(&config.http.trusted_proxies).context("http.trusted_proxies")?;
     let session = &config.session;
     Ok(ApiSettings {
-        trusted_proxies: Network::with_ipv6_loopback(proxies.context("http.trusted_proxies")?),
+        trusted_proxies: Network::with_ipv6_loopback(proxies),
         cookie_secure: session.cookie_secure,
-        metrics_clients: metrics_clients.context("http.metrics_clients")?,
+        metrics_clients: networks(&config.http.metrics_clients).context("http.metrics_clients")?,
         limits,
         https: config.http.url.starts_with("https://"),
         session_lifetime: Duration::from_secs(session.lifetime_seconds),

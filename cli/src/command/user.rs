@@ -395,14 +395,10 @@ impl User {
 }
 
 fn print_users(users: &[UserRow], format: Format) -> anyhow::Result<()> {
-    if format == Format::Json {
-        return output::json(&json!(users));
-    }
     let rows = users.iter().map(|user| {
         let name = format!("{} {}", user.givenname, user.surname).trim().to_owned();
         let resolver = format_resolvers(std::slice::from_ref(&user.resolver));
         vec![user.username.clone(), user.userid.clone(), name, user.email.clone(), resolver]
     });
-    output::table(&["LOGIN", "ID", "NAME", "EMAIL", "RESOLVER"], rows);
-    Ok(())
+    output::list(format, &json!(users), &["LOGIN", "ID", "NAME", "EMAIL", "RESOLVER"], rows)
 }

@@ -2,9 +2,7 @@
 
 use clap::Args;
 use serde_json::json;
-use tessera_client::{
-    Client, GroupChoice, Impact, RemoveApplication, SavedApplication, Secret, SetApplication,
-};
+use tessera_client::{Client, GroupChoice, RemoveApplication, SavedApplication, Secret, SetApplication};
 use tessera_core::record::ApplicationKind;
 
 use super::show::{oidc_fields, summary};
@@ -75,11 +73,12 @@ impl Set {
         if change.dry_run {
             let draft = preview(client, &change).await?;
             output::note(&summary(&draft.application));
-            return output::print_results(format, dry_run_lines(draft.impact.as_ref()), &to_json(&draft));
+            let lines = impact::dry_run_lines(draft.impact.as_ref());
+            return output::print_results(format, lines, &to_json(&draft));
         }
         if self.confirmation.needs_prompt() || change.radius_clients.is_some() {
             let impact = preview(client, &change).await?.impact;
-            note_impact(impact.as_ref());
+            impact::note(impact.as_ref());
             if impact.is_none_or(|impact| !impact.groups.is_empty() || !impact.notes.is_empty()) {
                 self.confirmation.confirm(&format!("Save application {name}?"))?;
             }
@@ -98,9 +97,10 @@ impl Remove {
             let draft = client.run(&RemoveApplication { dry_run: true, ..self.request.clone() }).await?;
             what_changed::summarize("RADIUS clients that would be removed", &draft.removed_radius_clients);
             if self.request.dry_run {
-                return output::print_results(format, dry_run_lines(draft.impact.as_ref()), &draft);
+                let lines = impact::dry_run_lines(draft.impact.as_ref());
+                return output::print_results(format, lines, &draft);
             }
-            note_impact(draft.impact.as_ref());
+            impact::note(draft.impact.as_ref());
             self.confirmation.confirm(&format!("Remove application {name}?"))?;
         }
         let removed = client.run(&self.request).await?;
@@ -113,14 +113,6 @@ async fn preview(client: &Client, change: &SetApplication) -> anyhow::Result<Sav
     let draft = client.run(&SetApplication { dry_run: true, ..change.clone() }).await?;
     draft.warnings.iter().for_each(|warning| output::server_warning(warning));
     Ok(draft)
-}
-
-fn note_impact(impact: Option<&Impact>) {
-    impact.into_iter().flat_map(impact::lines).for_each(|line| output::note(&line));
-}
-
-fn dry_run_lines(impact: Option<&Impact>) -> Vec<String> {
-    impact.into_iter().flat_map(impact::lines).chain(["dry run: nothing was changed".to_owned()]).collect()
 }
 
 /// A generated secret is alone on standard output, so that it can be redirected to a file.

@@ -244,11 +244,7 @@ pub(crate) fn note_if_unavailable(error: &ClientError) {
 /// Converts a row to JSON and, for a failed login, adds the same reason code that the server would report.
 fn to_json_with_reason(record: &AuditRecord) -> Value {
     let mut value = json!(record);
-    let (action, action_detail) = (record.action.as_str(), record.action_detail.as_str());
-    let reason =
-        GenericAuditRow { action, action_detail, success: record.success, ..GenericAuditRow::default() }
-            .failure_reason();
-    if let Some(reason) = reason {
+    if let Some(reason) = generic_row(record).failure_reason() {
         output::add_field(&mut value, "reason", reason.code());
     }
     if let Some(method) = method(record) {
@@ -257,17 +253,13 @@ fn to_json_with_reason(record: &AuditRecord) -> Value {
     value
 }
 
+fn generic_row(record: &AuditRecord) -> GenericAuditRow<&str> {
+    let AuditRecord { action, action_detail, token_type, success, .. } = record;
+    GenericAuditRow { action, action_detail, token_type, success: *success, ..GenericAuditRow::default() }
+}
+
 fn method(record: &AuditRecord) -> Option<&'static str> {
-    let (action, action_detail, token_type) =
-        (record.action.as_str(), record.action_detail.as_str(), record.token_type.as_str());
-    let row = GenericAuditRow {
-        action,
-        action_detail,
-        token_type,
-        success: record.success,
-        ..GenericAuditRow::default()
-    };
-    row.login_method().map(LoginMethod::name)
+    generic_row(record).login_method().map(LoginMethod::name)
 }
 
 const HEADER: [&str; 9] =

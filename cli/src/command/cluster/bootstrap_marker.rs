@@ -21,8 +21,8 @@ use serde_json::{Value, json};
 use tessera_node::keys::secret_file;
 use tokio::time::Instant;
 
-use crate::exit;
 use crate::output;
+use crate::{exit, private_file};
 
 /// The directory with the pod's service account credentials.
 const SERVICE_ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
@@ -174,12 +174,8 @@ impl Marker {
 
     /// Deletes the nonce, so that this machine can never resume a bootstrap.
     pub(super) fn delete_nonce(&self) -> anyhow::Result<()> {
-        match std::fs::remove_file(&self.nonce_file) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                Err(error).with_context(|| format!("cannot remove {}", self.nonce_file.display()))
-            }
-            _ => Ok(()),
-        }
+        private_file::remove(&self.nonce_file)
+            .with_context(|| format!("cannot remove {}", self.nonce_file.display()))
     }
 
     fn own_nonce(&self) -> anyhow::Result<String> {

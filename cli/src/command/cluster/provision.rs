@@ -78,15 +78,8 @@ enum Membership {
     Existing(u64),
     /// The machine bootstraps a new cluster.
     Bootstrap,
-    /// The machine joins as a new node.
-    Join(Invitation),
-}
-
-/// The credentials and addresses that a new node needs to join.
-struct Invitation {
-    token: JoinToken,
-    /// The Raft addresses of the reachable members.
-    peers: Vec<String>,
+    /// The machine joins as a new node. `peers` are the Raft addresses of the reachable members.
+    Join { token: JoinToken, peers: Vec<String> },
 }
 
 impl Provision {
@@ -113,9 +106,10 @@ impl Provision {
         if let (Some(_), Some(mark)) = (existing_id, &mark) {
             mark.delete_nonce()?;
         }
+        let was_removed = start_request::was_removed(&machine.config.node.data_dir);
         let membership = match existing_id {
             // After a recovery, the URL may still lead to old nodes.
-            Some(id) if !machine.was_removed() && (is_survivor || !is_removed(&connection, id).await) => {
+            Some(id) if !was_removed && (is_survivor || !is_removed(&connection, id).await) => {
                 Membership::Existing(id)
             }
             Some(id) => {
@@ -125,7 +119,7 @@ impl Provision {
             None => self.discover(&mut machine, &connection, mark.as_mut()).await?,
         };
         machine.write_files(&membership)?;
-        if let (Membership::Existing(_) | Membership::Join(_), Some(mark)) = (&membership, &mark) {
+        if let (Membership::Existing(_) | Membership::Join { .. }, Some(mark)) = (&membership, &mark) {
             mark.ensure_exists().await;
         }
         if let (Membership::Bootstrap, Some(file), Some(key)) = (&membership, &self.restore, &self.backup_key)
@@ -135,7 +129,7 @@ impl Provision {
         let (id, description) = match &membership {
             Membership::Existing(id) => (*id, "keeps its place; its certificate is renewed"),
             Membership::Bootstrap => (1, "makes a new cluster"),
-            Membership::Join(invitation) => (invitation.token.node, "joins the cluster"),
+            Membership::Join { token, .. } => (token.node, "joins the cluster"),
         };
         output::result(
             connection.format(),
@@ -179,7 +173,7 @@ impl Provision {
         let mut last_message = String::new();
         loop {
             let mut reason = match request_invitation(connection, config).await {
-                Ok(invitation) => return Ok(Membership::Join(invitation)),
+                Ok(membership) => return Ok(membership),
                 // Retrying a rejected login would only fill the audit log.
                 Err(error) if exit::code(&error) != exit::UNREACHABLE => return Err(error),
                 Err(error) => exit::explain_error(&error),
@@ -252,11 +246,6 @@ impl Machine {
         Ok(Some(id.with_context(|| format!("{} does not contain a node ID", self.id_file.display()))?))
     }
 
-    /// Whether the node itself has recorded its removal from the cluster.
-    fn was_removed(&self) -> bool {
-        start_request::was_removed(&self.config.node.data_dir)
-    }
-
     /// Restores a backup into the empty data directory.
     fn restore(&self, backup: &Path, key: &Path, options: RestoreOptions) -> anyhow::Result<()> {
         let mut config = self.config.clone();
@@ -312,7 +301,7 @@ impl Machine {
         let (id, request) = match membership {
             Membership::Existing(id) => (*id, None),
             Membership::Bootstrap => (1, Some(StartRequest::Init)),
-            Membership::Join(Invitation { token, peers }) => {
+            Membership::Join { token, peers } => {
                 let request = StartRequest::Join { peers: peers.clone(), token: token.token.expose().into() };
                 (token.node, Some(request))
             }
@@ -337,7 +326,7 @@ fn remove_directory(path: &Path) -> anyhow::Result<()> {
 
 /// Requests a node ID and join token. If this machine has lost its data, the new node replaces the node that previously
 /// ran here.
-async fn request_invitation(connection: &Connection, config: &NodeConfig) -> anyhow::Result<Invitation> {
+async fn request_invitation(connection: &Connection, config: &NodeConfig) -> anyhow::Result<Membership> {
     let (admin, status) = match (fetch_status(connection).await, &config.admin.first) {
         // The cluster learns a new `admin.api_key` from the first node that starts with it, which may be this one.
         (Err(error), Some((user, password)))
@@ -353,7 +342,7 @@ async fn request_invitation(connection: &Connection, config: &NodeConfig) -> any
     let token =
         admin.client.run(&IssueJoinToken { replaces: previous, lifetime: Some(TOKEN_TTL_SECONDS) }).await?;
     let peers = status.nodes.iter().filter(|node| node.reachable && node.raft_addr != advertise);
-    Ok(Invitation { token, peers: peers.map(|node| node.raft_addr.clone()).collect() })
+    Ok(Membership::Join { token, peers: peers.map(|node| node.raft_addr.clone()).collect() })
 }
 
 /// Returns true if the cluster confirms that the node was removed. Without an answer, the node is assumed to

@@ -20,8 +20,10 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The running servers.
 pub(super) struct Children {
-    pids: Vec<u32>,
-    exits: mpsc::Receiver<String>,
+    /// Ordered by node ID.
+    pub(super) pids: Vec<u32>,
+    /// A message for each node that has exited.
+    pub(super) exits: mpsc::Receiver<String>,
     stop: watch::Sender<bool>,
     tasks: JoinSet<()>,
 }
@@ -55,21 +57,6 @@ impl Children {
             });
         }
         Ok(children)
-    }
-
-    /// Returns the process IDs, ordered by node ID.
-    pub(super) fn pids(&self) -> Vec<u32> {
-        self.pids.clone()
-    }
-
-    /// Waits for a node to exit and returns the message to print, or `None` when no node is left.
-    pub(super) async fn next_exit(&mut self) -> Option<String> {
-        self.exits.recv().await
-    }
-
-    /// If a node has already exited, returns a message that describes its exit. Does not block.
-    pub(super) fn try_next_exit(&mut self) -> Option<String> {
-        self.exits.try_recv().ok()
     }
 
     /// Stops all nodes and waits for them to exit.

@@ -9,9 +9,7 @@ use crate::command::timestamp::format_to_the_minute;
 use crate::output;
 
 pub(super) fn new_operation_id() -> Result<String, ClientError> {
-    let mut bytes = [0_u8; 8];
-    getrandom::fill(&mut bytes).map_err(|_| ClientError::NoRandomness)?;
-    Ok(format!("{:016x}", u64::from_be_bytes(bytes)))
+    Ok(format!("{:016x}", getrandom::u64().map_err(|_| ClientError::NoRandomness)?))
 }
 
 /// Asks the server what it has kept, so that nothing is promised if undo is turned off or the server is LinOTP.
