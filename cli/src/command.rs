@@ -35,12 +35,9 @@ mod key;
 mod key_wrap;
 mod leavers;
 mod login;
-mod man_pages;
 #[cfg(feature = "server")]
 mod migrate;
 mod monitor;
-mod not_found;
-mod person;
 mod policy;
 mod prompt;
 mod protection;
@@ -74,13 +71,23 @@ mod user;
 mod what_changed;
 mod why;
 
+use std::sync::LazyLock;
+
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use tessera_core::record::FORMAT_LEVEL;
 
 use crate::exit;
 
+/// The output of `--version`. It starts with the version number, which scripts read as the second word of the output.
+static VERSION: LazyLock<String> = LazyLock::new(|| {
+    let (number, commit) = (env!("CARGO_PKG_VERSION"), env!("TESSERA_BUILD_COMMIT"));
+    let edition = if cfg!(feature = "server") { "" } else { " (client only)" };
+    format!("{number} (commit {commit}, format level {FORMAT_LEVEL}){edition}")
+});
+
 /// Tessera, a one-time-password authentication cluster.
 #[derive(Debug, Parser)]
-#[command(name = "tessera", version = crate::version::VERSION.as_str(), after_help = exit::HELP, max_term_width = groups::HELP_WIDTH_MAX)]
+#[command(name = "tessera", version = VERSION.as_str(), after_help = exit::HELP, max_term_width = groups::HELP_WIDTH_MAX)]
 pub(crate) struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -201,7 +208,7 @@ enum Command {
     /// Print a shell completion script.
     Completion(completion::Completion),
     /// Generate man pages for all commands.
-    Manual(man_pages::ManPagesArgs),
+    Manual(help::ManPagesArgs),
 }
 
 /// Parses the command line. Exits the process on `--help` and on usage errors.

@@ -12,7 +12,6 @@ mod input;
 mod output;
 mod private_file;
 mod terminal;
-mod version;
 
 use std::process::ExitCode;
 

@@ -239,6 +239,17 @@ pub(crate) fn to_plain_text(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
+/// Reports a missing object. In scripts, this only prints a warning to standard error, so that the caller can still
+/// print its empty list.
+///
+/// # Errors
+/// Returns the message as an error when printing text to a terminal.
+pub(crate) fn not_found(format: Format, text: &str) -> anyhow::Result<()> {
+    anyhow::ensure!(format == Format::Json || terminal_width().is_none(), "{text}");
+    note(text);
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,7 +3,6 @@
 mod change;
 mod key;
 mod show;
-mod signing_keys;
 
 use std::time::Duration;
 use tessera_client::{ListRadiusClients, TestApplication, TestLogin};
@@ -66,7 +65,7 @@ pub(crate) enum App {
     ///
     /// Keys are replaced automatically every 90 days. A new key is published a day before it signs, and an old one for
     /// 31 days afterwards. Rotating them requires the Owner role.
-    SigningKeys(signing_keys::SigningKeys),
+    SigningKeys(key::SigningKeys),
     /// Remove an application, with its keys and RADIUS clients.
     Remove(change::Remove),
 }

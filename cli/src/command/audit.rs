@@ -1,7 +1,6 @@
 //! `tessera audit`: search and export the audit log, and verify its integrity on every node.
 
 mod search;
-mod status;
 #[cfg(feature = "server")]
 mod stopped_node;
 #[cfg(feature = "server")]
@@ -9,7 +8,7 @@ mod verify_export;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use tessera_client::GetAuditKey;
+use tessera_client::{GetAuditKey, GetAuditStatus};
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
@@ -156,7 +155,7 @@ impl Audit {
                 Some(key) => output::print_raw(key.as_bytes()),
                 None => anyhow::bail!("the cluster has no signing key yet"),
             },
-            Self::Status => status::run(&admin.client, connection.format()).await?,
+            Self::Status => show_status(&admin.client, connection.format()).await?,
             Self::Verify(options) => {
                 return verify_nodes(admin, &options.allow_gap, connection.format()).await;
             }
@@ -328,6 +327,31 @@ fn row(outcome: &NodeResult) -> Vec<String> {
         check.verified.hash.chars().take(DIGEST_CHARS).collect(),
         result,
     ]
+}
+
+async fn show_status(client: &Client, format: Format) -> anyhow::Result<()> {
+    let status = client.run(&GetAuditStatus).await.inspect_err(note_if_unavailable)?;
+    if format == Format::Json {
+        return output::json(&status);
+    }
+    if let (Some(first), Some(oldest)) = (status.first, &status.oldest) {
+        let oldest = oldest.get(..19).unwrap_or(oldest).replace('T', " ");
+        output::line(&format!(
+            "the audit log reaches back to {oldest} UTC (rows {first} to {})",
+            status.last
+        ));
+    }
+    output::line(&format!("{} rows take {} MB on this node", status.rows, status.bytes.div_ceil(1_000_000)));
+    output::line(&match (status.retention_days, status.retention_rows) {
+        (Some(days), Some(rows)) => format!("retention keeps {days} days, but at most {rows} rows"),
+        (Some(days), None) => format!("retention keeps {days} days"),
+        (None, Some(rows)) => format!("retention keeps {rows} rows"),
+        (None, None) => "retention has no limit".to_owned(),
+    });
+    for gap in &status.gaps {
+        output::line(&format!("gap: {}", gap.text));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

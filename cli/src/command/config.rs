@@ -1,7 +1,6 @@
 //! `tessera config`: LinOTP's system configuration, shared by all nodes.
 
 mod branding;
-mod changes;
 mod entry;
 mod file;
 mod history;

@@ -5,23 +5,23 @@
 
 mod data_dir;
 mod demo;
-mod demo_applications;
 mod demo_company;
 mod demo_directory;
 mod demo_intranet;
-mod kill_leader;
 mod process;
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use rustix::process::{Pid, Signal, kill_process};
 use tessera_client::{Client, ClientError, Method};
 use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
 
-use self::data_dir::{ADMIN, DevDir, Options};
+use self::data_dir::{ADMIN, DEFAULT_PATH, DevDir, Options};
 use self::process::Children;
 use super::connection;
 use crate::output;
@@ -33,6 +33,8 @@ const DEMO_ATTEMPTS: usize = 5;
 const READY_POLL_INTERVAL: Duration = Duration::from_millis(40);
 /// Timeout for the final readiness check when a signal arrives during startup.
 const FINAL_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(60);
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 #[derive(Args, Debug)]
 #[command(
@@ -61,7 +63,7 @@ pub(crate) struct Dev {
 enum Command {
     /// Kill the leader of a running development cluster, as a crash would
     #[command(after_help = "Example:\n  tessera dev kill-leader")]
-    KillLeader(kill_leader::KillLeader),
+    KillLeader(KillLeader),
 }
 
 impl Dev {
@@ -213,5 +215,34 @@ async fn wait_until_ready(
             );
         }
         sleep(READY_POLL_INTERVAL).await;
+    }
+}
+
+#[derive(Args, Debug)]
+struct KillLeader {
+    /// Directory of the running development cluster
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_PATH)]
+    data_dir: PathBuf,
+}
+
+impl KillLeader {
+    async fn run(self) -> anyhow::Result<()> {
+        let directory = DevDir::open(&self.data_dir)?;
+        let client = Client::builder().urls(directory.urls()).build()?;
+        client.login(ADMIN, directory.admin_password()).await?;
+        let leader = client.cluster_status().await?.leader.context("the cluster has no leader")?;
+        let file = directory.node(leader.try_into()?).pid_file;
+        let pid = std::fs::read_to_string(&file).ok().and_then(|text| Pid::from_raw(text.parse().ok()?));
+        let pid = pid.with_context(|| format!("node {leader} leads, but `tessera dev` did not start it"))?;
+        kill_process(pid, Signal::KILL).with_context(|| format!("failed to kill node {leader}"))?;
+        // Until the process is gone, its port still accepts the next command's connection.
+        let exited = async {
+            while file.exists() {
+                sleep(EXIT_POLL_INTERVAL).await;
+            }
+        };
+        timeout(EXIT_TIMEOUT, exited).await.with_context(|| format!("node {leader} did not exit"))?;
+        output::line(&format!("killed node {leader}, the leader"));
+        Ok(())
     }
 }

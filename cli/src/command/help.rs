@@ -1,6 +1,9 @@
-//! Hides shared options from the help of individual commands.
+//! `tessera manual`, which makes manual pages from the text of `--help`, and the shared options that a command's help hides.
 
-use clap::Command;
+use std::path::PathBuf;
+
+use anyhow::Context as _;
+use clap::{Args, Command};
 
 /// Commands that do not connect to a server, including their subcommands.
 const OFFLINE_COMMANDS: [&str; 4] = ["server", "dev", "completion", "manual"];
@@ -53,6 +56,22 @@ fn footer(path: &str) -> Option<&'static str> {
         path if OFFLINE_JSON_COMMANDS.contains(&path) => Some(JSON_FOOTER),
         _ if OFFLINE_COMMANDS.iter().any(matches_path) => None,
         _ => Some(CONNECTION_FOOTER),
+    }
+}
+
+#[derive(Args, Debug)]
+#[command(after_help = "Example:\n  tessera manual /usr/local/share/man/man1")]
+pub(crate) struct ManPagesArgs {
+    /// Output directory; created if missing
+    #[arg(value_name = "DIR")]
+    directory: PathBuf,
+}
+
+impl ManPagesArgs {
+    pub(super) fn run(&self, cli: Command) -> anyhow::Result<()> {
+        std::fs::create_dir_all(&self.directory)
+            .and_then(|()| clap_mangen::generate_to(cli, &self.directory))
+            .with_context(|| format!("cannot write to {}", self.directory.display()))
     }
 }
 

@@ -1,7 +1,6 @@
 //! `tessera policy`: manage and test policies.
 
 mod lockout_warning;
-mod lost_rights;
 
 use std::path::PathBuf;
 
@@ -284,7 +283,7 @@ impl Set {
             return impact::dry_run(client, format, DraftChange::SetPolicy(&policy), self.enforce).await;
         }
         let warning = existing.and_then(|existing| lockout_warning::warning(client, &policy, existing));
-        lost_rights::confirm(client, PolicyChange::Set(&policy), self.enforce).await?;
+        lockout_warning::confirm_lost_rights(client, PolicyChange::Set(&policy), self.enforce).await?;
         what_changed::in_config(
             client,
             &[&format!("policies.{}", policy.name)],
@@ -337,7 +336,7 @@ impl Delete {
                 .await;
         }
         let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
-        lost_rights::confirm(client, PolicyChange::Delete(&names), self.enforce).await?;
+        lockout_warning::confirm_lost_rights(client, PolicyChange::Delete(&names), self.enforce).await?;
         let deleted = client.delete_policies(&names, self.enforce).await?;
         let missing: Vec<&str> =
             names.iter().copied().filter(|name| !deleted.iter().any(|known| known == name)).collect();
@@ -371,7 +370,7 @@ impl Import {
         for (name, policy) in import_export::import(&text).unwrap_or_default() {
             warn_about_authenticator_apps(&name, &policy.scope, &policy.action);
         }
-        lost_rights::confirm(client, PolicyChange::Import(&text), self.dry_run).await?;
+        lockout_warning::confirm_lost_rights(client, PolicyChange::Import(&text), self.dry_run).await?;
         if self.dry_run {
             let preview = client.preview_policies(&text).await?;
             impact::note(preview.impact.as_ref());

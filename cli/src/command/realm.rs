@@ -10,8 +10,8 @@ use tessera_client::{
 use super::prompt::Confirmation;
 use super::resolver::format_resolvers;
 use super::side_request;
+use super::token_search;
 use super::what_changed;
-use super::{not_found, token_search};
 use crate::exit::usage;
 use crate::impact;
 use crate::output::{self, Format};
@@ -138,7 +138,7 @@ pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -
     };
     let mut names = realms.iter().flat_map(|realm| realm.aliases.iter().chain([&realm.name]));
     let is_known = names.any(|realm| has_name(realm, name));
-    if is_known { Ok(()) } else { not_found::report(format, &format!("realm {name} not found")) }
+    if is_known { Ok(()) } else { output::not_found(format, &format!("realm {name} not found")) }
 }
 
 fn has_name(realm: &str, name: &str) -> bool {

@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use tessera_client::{Client, Method, ResolverCheck, ResolverReport};
 use tessera_core::resolver::failure::FailureCause;
 
-use super::not_found;
 use super::prompt::Confirmation;
 use super::side_request;
 use super::test_first::TestFirst;
@@ -102,7 +101,7 @@ pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -
         return Ok(());
     };
     let is_known = resolvers.iter().any(|resolver| resolver.name.eq_ignore_ascii_case(bare_name));
-    if is_known { Ok(()) } else { not_found::report(format, &format!("resolver {bare_name} not found")) }
+    if is_known { Ok(()) } else { output::not_found(format, &format!("resolver {bare_name} not found")) }
 }
 
 /// Says so if a resolver counts as having replaced another, which costs namesakes their exemptions.

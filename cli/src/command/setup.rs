@@ -2,7 +2,6 @@
 
 mod create;
 mod finish;
-mod first_admin;
 mod first_node;
 mod installation;
 mod interruption;

@@ -11,21 +11,23 @@ mod lifecycle;
 mod list;
 mod lookup;
 mod lost;
-mod next_otps;
 mod program;
 mod properties;
-mod purge;
-mod terminal_qr;
-mod undo_hint;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{CheckRequest, Client, ClientError, TokenAction, TokenSelector, UserRef, Verdict};
+use tessera_client::{
+    CheckRequest, Client, ClientError, ListUndoOperations, TokenAction, TokenSelector, UndoFilter, UserRef,
+    Verdict,
+};
 use tessera_core::record::TokenType;
 
+use self::batch_runner::format_count;
 use self::lifecycle::Selection;
 use super::connection::Connection;
+use super::side_request;
 use super::suggested_values::SuggestedValues;
+use super::timestamp::format_to_the_minute;
 use crate::exit::{UsageError, usage};
 use crate::output::{self, Format};
 
@@ -90,8 +92,8 @@ pub(crate) enum Token {
     #[command(after_help = lifecycle::examples("remove"))]
     Remove(Selection),
     /// Delete tokens and their kept copies, so that they cannot be restored.
-    #[command(after_help = purge::EXAMPLES)]
-    Purge(purge::Purge),
+    #[command(after_help = lifecycle::PURGE_EXAMPLES)]
+    Purge(lifecycle::Purge),
     /// Reset fail counters, unlocking locked tokens.
     #[command(after_help = lifecycle::examples("reset"))]
     Reset(Selection),
@@ -103,7 +105,7 @@ pub(crate) enum Token {
     Unassign(Selection),
     /// Show a token's next OTPs without consuming them; must be enabled on the servers and by a policy.
     #[command(after_help = "Example:\n  tessera token otp DOTP0001 --count 31")]
-    Otp(next_otps::NextOtpsArgs),
+    Otp(lookup::NextOtpsArgs),
     /// Disable a lost token and replace it with a temporary password, email or SMS token.
     ///
     /// The replacement is named `lost<serial>` and has the lost token's owner, realms and PIN. By default, its
@@ -230,7 +232,7 @@ impl Token {
             Self::Remove(_) | Self::Disable(_) | Self::Unassign(_) | Self::Assign(_) | Self::SetRealms(_)
         ) || matches!(&self, Self::Import(import) if import.update);
         let removes_tokens = matches!(self, Self::Remove(_) | Self::Unassign(_) | Self::Purge(_));
-        let operation = undo_hint::new_operation_id()?;
+        let operation = new_operation_id()?;
         let result = self.run_as_administrator(&admin.client.in_operation(&operation), format).await;
         // A bulk command that reports failures may still have changed other tokens.
         let may_have_changed =
@@ -239,7 +241,7 @@ impl Token {
             output::note(lifecycle::LAST_TOKEN_NOTICE);
         }
         if is_undoable && may_have_changed && format == Format::Text {
-            undo_hint::print(&admin.client, &operation).await;
+            print_undo_hint(&admin.client, &operation).await;
         }
         result?;
         admin.finish()
@@ -318,5 +320,28 @@ impl Check {
             // `Verdict` is non-exhaustive; treat unknown variants as a rejection.
             Verdict::Rejected { reason: None } | _ => anyhow::bail!("rejected"),
         }
+    }
+}
+
+fn new_operation_id() -> Result<String, ClientError> {
+    Ok(format!("{:016x}", getrandom::u64().map_err(|_| ClientError::NoRandomness)?))
+}
+
+/// Asks the server what it has kept, so that nothing is promised if undo is turned off or the server is LinOTP.
+async fn print_undo_hint(client: &Client, id: &str) {
+    let filter = UndoFilter { operation: Some(id.to_owned()), ..UndoFilter::default() };
+    let Some(list) = side_request::or_warn(
+        "check whether this can be undone",
+        client.run(&ListUndoOperations { filter, limit: Some(1) }).await,
+    ) else {
+        return;
+    };
+    if list.full && list.retention_days > 0 {
+        let kept = format_count(usize::try_from(list.changes).unwrap_or(usize::MAX));
+        output::note(&format!("undo.max_changes has been reached: {kept} can be restored"));
+    }
+    if let Some(operation) = list.operations.first() {
+        let until = format_to_the_minute(&operation.expires);
+        output::note(&format!("to undo this before {until} UTC, run: tessera undo restore {id}"));
     }
 }

@@ -1,8 +1,6 @@
 //! `tessera user`: list, import and invite users, and end their sessions.
 
 mod block;
-mod end_sessions;
-mod groups;
 mod invitations;
 mod show;
 mod status;
@@ -354,10 +352,10 @@ impl User {
         let list = match self {
             Self::List(list) => list,
             Self::Show(show) => return show.run(client, format).await,
-            Self::Groups(request) => return groups::run(&request, client, format).await,
+            Self::Groups(request) => return status::groups(&request, client, format).await,
             Self::Status(status) => return status.run(client, format).await,
             Self::Invitations(invitations) => return invitations.run(client, format).await,
-            Self::EndSessions(request) => return end_sessions::run(&request, client, format).await,
+            Self::EndSessions(request) => return block::end_sessions(&request, client, format).await,
             Self::Block(request) => return block::block(&request, client, format).await,
             Self::Unblock(request) => return block::unblock(&request, client, format).await,
             Self::Import(import) => return import.run(client, format).await,

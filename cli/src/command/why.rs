@@ -3,14 +3,14 @@
 use clap::Args;
 use serde_json::json;
 use tessera_client::{
-    Client, DiagnoseUser, DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, UnfamiliarFailures,
+    Client, DiagnoseUser, DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, LinkedAccount,
+    UnfamiliarFailures,
 };
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::diagnosis::DiagnosisReason as Reason;
 use tessera_core::decide::tokens::state::TokenState;
 
-use super::person;
 use super::timestamp::format_seconds;
 use crate::output::{self, Format};
 
@@ -36,7 +36,7 @@ impl WhyArgs {
 
 fn print(diagnosis: &Diagnosis) {
     headlines(diagnosis).iter().for_each(|line| output::line(line));
-    for (label, text) in person::lines(diagnosis) {
+    for (label, text) in status_lines(diagnosis) {
         output::line(&format!("{label}: {text}"));
     }
     if let Some(problem) = &diagnosis.hash_problem {
@@ -300,7 +300,6 @@ fn describe_last_login(login: &LastLogin) -> String {
     format!("last login at {} UTC from {client}: {outcome}{doubt}", format_seconds(time))
 }
 
-/// Returns the value of a token's STATE column.
 /// Returns the state that `token list` shows, unless something stops the token only in this login.
 fn token_state(token: &DiagnosedToken) -> &str {
     match Reason::named(&token.reason) {
@@ -310,6 +309,17 @@ fn token_state(token: &DiagnosedToken) -> &str {
         Some(Reason::OutOfScope) => "out of scope",
         _ => &token.state,
     }
+}
+
+/// Returns the status and the linked accounts.
+pub(super) fn status_lines(diagnosis: &Diagnosis) -> Vec<(&'static str, String)> {
+    let Some(person) = &diagnosis.person else { return Vec::new() };
+    // A user who has left, or whose directory is down, has no status in the user list.
+    let status = diagnosis.status.as_ref().unwrap_or(&person.state);
+    let accounts = person.accounts.iter().map(|LinkedAccount { user_id, resolver, explanation, .. }| {
+        ("linked account", format!("ID {user_id} in resolver {resolver} ({explanation})"))
+    });
+    std::iter::once(("status", format!("{status}. {}", person.explanation))).chain(accounts).collect()
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use tessera_core::user::user_input::trim_secret_line;
 use toml::de::{DeTable, DeValue};
 use toml_writer::ToTomlKey as _;
 
-use super::changes::print_report;
+use super::history::print_report;
 use crate::command::prompt;
 use crate::input;
 use crate::output::{self, Format};

@@ -1,10 +1,9 @@
-//! `tessera config history`, `diff` and `rollback`.
+//! `tessera config history`, `diff` and `rollback`, and the report that `apply` shares with them.
 
 use clap::Args;
-use tessera_client::{ChangeOptions, DiffConfig, GetConfigHistory, RollbackConfig};
+use tessera_client::{ChangeOptions, ConfigReport, DiffConfig, GetConfigHistory, RollbackConfig};
 use tessera_client::{Client, ConfigChange};
 
-use super::changes::{print_report, print_warnings, summary};
 use crate::command::prompt::Confirmation;
 use crate::command::timestamp::{format_for_output, format_seconds};
 use crate::command::what_changed::diff_lines;
@@ -104,4 +103,27 @@ impl Rollback {
         let report = roll_back(options).await?;
         output::result(format, &summary(&report), &report)
     }
+}
+
+fn print_warnings(report: &ConfigReport) {
+    for warning in &report.warnings {
+        output::note(&format!("warning: {warning}"));
+    }
+}
+
+fn summary(report: &ConfigReport) -> String {
+    let items =
+        if report.items.len() == 1 { "1 item".to_owned() } else { format!("{} items", report.items.len()) };
+    let outcome = match (report.items.is_empty(), report.dry_run) {
+        (true, _) => "no changes".to_owned(),
+        (false, true) => format!("dry run: {items} would change"),
+        (false, false) => format!("{items} changed"),
+    };
+    format!("{outcome}; the configuration is at version {}", report.version)
+}
+
+pub(super) fn print_report(format: Format, report: &ConfigReport) -> anyhow::Result<()> {
+    print_warnings(report);
+    impact::note(report.impact.as_ref());
+    output::print_results(format, diff_lines(&report.items).into_iter().chain([summary(report)]), report)
 }

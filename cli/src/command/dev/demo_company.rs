@@ -3,8 +3,13 @@
 //! All data is created through the API, and the logins really happen. The company has its own realm, which leaves the
 //! realm `demo` small enough for examples and scripts.
 
+use anyhow::Context as _;
 use std::time::SystemTime;
-use tessera_client::{AddAdmin, ListAdmins, RoleName, SetAdminPassword, SetSelfEnrollment};
+use tessera_client::{
+    AddAdmin, ListAdmins, ListApplications, OidcChange, RemoveApplication, RoleName, SetAdminPassword,
+    SetApplication, SetSelfEnrollment,
+};
+use tessera_core::record::{ApplicationKind, FirstFactor};
 
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use tessera_client::{CheckRequest, Client, Method, Policy, PolicyFilter, Secret};
@@ -14,8 +19,14 @@ use tessera_core::settings::branding::BANNER_KEY;
 use tokio::task::JoinSet;
 
 use super::data_dir::DevDir;
-use super::demo_applications::{self, Callers};
 use super::demo_directory::{self, Employee};
+use super::demo_intranet::{CLIENT_ID as INTRANET, REDIRECT_URI};
+
+const VPN: &str = "demo-vpn";
+const SSH: &str = "demo-ssh";
+const WIKI: &str = "demo-wiki";
+/// An address reserved for documentation, which leaves 127.0.0.1 free for the user's own RADIUS client.
+const VPN_ADDRESS: &str = "198.51.100.213";
 
 // The prefix keeps these names clear of those that scripts and the manual's examples create.
 pub(super) const REALM: &str = "demo-corp";
@@ -114,7 +125,7 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
             client.set_policy(&Policy { action, realm: REALM.to_owned(), ..policy }, false).await?;
         }
     }
-    let callers = demo_applications::create(client, directory, REALM).await?;
+    let callers = create_applications(client, directory, REALM).await?;
     let mut tasks = JoinSet::new();
     for first in 0..CONCURRENCY {
         let (client, callers, seed) = (client.clone(), callers.clone(), seed.to_owned());
@@ -237,5 +248,62 @@ impl DemoUser<'_> {
         let caller = if pin.is_empty() { &self.callers.ssh } else { &self.callers.wiki };
         caller.check(&request).await?;
         Ok(())
+    }
+}
+
+/// Clients that log in with the applications' keys.
+#[derive(Clone)]
+struct Callers {
+    /// Takes the OTP alone.
+    ssh: Client,
+    /// Takes the PIN and the OTP.
+    wiki: Client,
+}
+
+/// Creates one application of each type.
+async fn create_applications(client: &Client, directory: &DevDir, realm: &str) -> anyhow::Result<Callers> {
+    // An interrupted start may have left applications whose keys are lost.
+    for status in client.run(&ListApplications::default()).await?.applications {
+        if [VPN, SSH, WIKI, INTRANET].contains(&status.application.name.as_str()) {
+            client.run(&RemoveApplication { name: status.application.name, dry_run: false }).await?;
+        }
+    }
+    let add =
+        async |name: &str, kind: ApplicationKind, first_factor: FirstFactor| -> anyhow::Result<Secret> {
+            let change = SetApplication {
+                name: name.to_owned(),
+                kind: Some(kind),
+                realm: Some(realm.to_owned()),
+                first_factor: Some(first_factor),
+                address: (kind == ApplicationKind::Radius).then(|| vec![VPN_ADDRESS.to_owned()]),
+                ..SetApplication::default()
+            };
+            client.run(&change).await?.secret.context("the server generated no secret")
+        };
+    let caller = |key| Client::builder().urls(directory.urls()).application_key(key).build();
+    add(VPN, ApplicationKind::Radius, FirstFactor::Password).await?;
+    client.run(&intranet(realm)).await?;
+    Ok(Callers {
+        ssh: caller(add(SSH, ApplicationKind::Pam, FirstFactor::Application).await?)?,
+        wiki: caller(add(WIKI, ApplicationKind::Api, FirstFactor::Pin).await?)?,
+    })
+}
+
+fn intranet(realm: &str) -> SetApplication {
+    let staff = Some(vec!["staff".into()]);
+    let oidc = OidcChange {
+        redirect_uris: Some(vec![REDIRECT_URI.to_owned()]),
+        public: Some(true),
+        claim_groups: staff.clone(),
+        claim_email: Some(true),
+        ..OidcChange::default()
+    };
+    SetApplication {
+        name: INTRANET.to_owned(),
+        kind: Some(ApplicationKind::Oidc),
+        realm: Some(realm.to_owned()),
+        groups: staff,
+        oidc,
+        ..SetApplication::default()
     }
 }

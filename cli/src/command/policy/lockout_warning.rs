@@ -1,12 +1,18 @@
-//! Warns when creating the first policy in a scope would lock out every administrator that the policy does not list.
+//! Warns before a policy change removes permissions from the administrator who makes it, or when the first policy in a
+//! scope locks out every administrator that it does not list.
 
-use tessera_client::{Client, Policy};
+use tessera_client::{Client, ErrorKind, Policy, PolicyChange};
+use tessera_core::decide::system::policy::SIGN_IN_WARNING;
 use tessera_core::policy::Scope;
+
+use crate::command::{prompt, side_request};
+use crate::output;
 
 /// Scopes in which administrators are unrestricted until a policy exists. `system` is omitted because the server itself
 /// prevents a lockout there.
 const UNRESTRICTED_BY_DEFAULT: [Scope; 6] =
     [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::Monitoring, Scope::ReportingAccess, Scope::Tools];
+const LISTED_ACTIONS_MAX: usize = 5;
 
 /// Returns a warning if setting this policy would restrict administrators who are currently unrestricted.
 pub(super) fn warning(client: &Client, policy: &Policy, mut existing: Vec<Policy>) -> Option<String> {
@@ -45,6 +51,40 @@ fn warning_text(policy: &Policy, existing: &[Policy], login: &str) -> Option<Str
         ));
     }
     Some(text)
+}
+
+/// Prints the warning. On a terminal, also asks whether to continue, unless `is_confirmed` is set.
+pub(super) async fn confirm_lost_rights(
+    client: &Client,
+    change: PolicyChange<'_>,
+    is_confirmed: bool,
+) -> anyhow::Result<()> {
+    let mut lost = match side_request::if_offered(client.preview_lost_rights(change).await) {
+        Ok(Some(lost)) if !lost.is_empty() => lost,
+        Ok(_) => return Ok(()),
+        // The change itself fails with the same error.
+        Err(error) if error.kind() == Some(ErrorKind::Invalid) => return Ok(()),
+        Err(error) => {
+            output::note(&format!("warning: failed to check whether you would lose permissions: {error}"));
+            return ask_to_continue(is_confirmed);
+        }
+    };
+    if lost.remove(Scope::Authorization.name()).is_some() {
+        output::server_warning(SIGN_IN_WARNING);
+    }
+    let describe = |(scope, actions): (&String, &Vec<String>)| match actions.len() {
+        ..=LISTED_ACTIONS_MAX => format!("{scope} ({})", actions.join(", ")),
+        count => format!("{scope} ({count} actions)"),
+    };
+    let scopes: Vec<String> = lost.iter().map(describe).collect();
+    if !scopes.is_empty() {
+        output::note(&format!("warning: you would lose these permissions: {}", scopes.join(", ")));
+    }
+    ask_to_continue(is_confirmed)
+}
+
+fn ask_to_continue(is_confirmed: bool) -> anyhow::Result<()> {
+    if is_confirmed || !prompt::is_interactive() { Ok(()) } else { prompt::confirm("Continue?") }
 }
 
 #[cfg(test)]

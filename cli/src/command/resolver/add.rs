@@ -1,7 +1,5 @@
 //! `tessera resolver add`: build a resolver from flags and interactive prompts.
 
-mod kept;
-
 use std::path::PathBuf;
 
 use anyhow::Context as _;
@@ -40,6 +38,8 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera resolver add corp --secret-file new.password
 
 The last example changes only the password. Use --set to pass any other parameter by its API name.";
+/// A longer value, such as a certificate, is not printed.
+const VALUE_CHARS_MAX: usize = 200;
 
 fn type_parser() -> impl TypedValueParser<Value = ResolverType> {
     let value = |choice: ResolverType| {
@@ -156,7 +156,7 @@ impl Add {
         if let Some(stored) = stored.as_ref().filter(|_| self.kind.is_some()) {
             let mut fresh = self.starting_point(chosen, None)?;
             fresh.extend(self.set.iter().filter_map(|(key, _)| Some((key.clone(), start.get(key)?.clone()))));
-            kept::note(kind, stored, &fresh, &start);
+            note_kept(kind, stored, &fresh, &start);
         }
         let parameters = self.parameters(kind, start)?;
         // The server drops the stored users if the file's name changes.
@@ -374,5 +374,22 @@ fn explain_missing_secret(kind: ResolverKind, error: anyhow::Error) -> anyhow::E
             error.context("the connection settings changed, so pass the secret again with --secret-file")
         }
         _ => error,
+    }
+}
+
+/// Names the stored values that a repeated command keeps, although it would not set them for a new resolver.
+/// `fresh` has the parameters that a new resolver would get, and `kept` those that this one gets.
+fn note_kept(kind: ResolverKind, stored: &ResolverDetail, fresh: &Parameters, kept: &Parameters) {
+    for (key, value) in kept {
+        let default = by_key(resolver::fields(kind), key).map_or("", Field::default_value);
+        let usual = fresh.get(key).map_or(default, String::as_str);
+        if !value.eq_ignore_ascii_case(usual)
+            && (!value.is_empty() || fresh.contains_key(key))
+            && stored.parameters.contains_key(key)
+        {
+            let is_printable = value.chars().count() <= VALUE_CHARS_MAX && !value.contains('\n');
+            let shown = if is_printable { format!("{key}={value}") } else { key.clone() };
+            output::note(&format!("kept {shown}; to reset it, pass --unset {key}"));
+        }
     }
 }

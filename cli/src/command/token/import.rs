@@ -1,17 +1,17 @@
 //! `tessera token import`: imports a token file into the cluster and reports on every row.
 
-mod file_format;
-
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken, UnlistedRows};
 use tessera_core::import::FILE_BYTES_MAX;
+use tessera_core::import::detect::{detect_format, unsupported_export};
+use tessera_core::secret::SecretText;
+use tessera_core::text::charset::decode_text;
 
-use self::file_format::FileFormat;
 use super::export::line;
 use crate::command::table_args::TableArgs;
 use crate::command::{prompt, what_changed};
@@ -417,6 +417,57 @@ fn write_report(path: &Path, rows: &[ImportRow]) -> anyhow::Result<()> {
         ]));
     }
     std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum FileFormat {
+    #[value(name = "aladdin-xml", help = "SafeNet and Aladdin XML")]
+    SafeNet,
+    /// CSV: serial, key, type, digits or suite, time step, hash
+    #[value(name = "oathcsv")]
+    OathCsv,
+    /// CSV from Yubico's tools, in either of their two formats
+    #[value(name = "yubikeycsv")]
+    YubikeyCsv,
+    /// Feitian XML
+    Feitian,
+    /// PSKC, RFC 6030
+    Pskc,
+    /// Daily password tokens: serial and secret, separated by a space
+    Dpw,
+    #[value(name = "dat", help = "eToken and SafeWord DAT")]
+    Dat,
+    /// CSV export of privacyIDEA; use pskc for its XML export
+    PrivacyideaCsv,
+    /// Vendor CSV for Duo: serial, key, time step or counter; or serial, private ID, key
+    DuoCsv,
+    /// One otpauth:// URI per line
+    Otpauth,
+    #[value(help = "The users.oath file of pam_oath")]
+    PamOath,
+    #[value(help = "One user's ~/.google_authenticator file")]
+    GoogleAuthenticator,
+    /// Keycloak realm export
+    Keycloak,
+}
+
+impl FileFormat {
+    fn detect(content: &[u8], encoding: Option<&str>) -> anyhow::Result<Self> {
+        let text = SecretText::new(decode_text(content.to_vec(), encoding.unwrap_or_default())?);
+        match detect_format(text.expose()).and_then(|format| Self::from_str(format.name(), false).ok()) {
+            // Any text with two words per line is detected as `dpw`, so do not trust this result.
+            Some(Self::Dpw) => {
+                bail!(
+                    "failed to detect the file format; pass --format (dpw if these are daily passwords, or oathcsv with --delimiter ' ' for serials and seeds)"
+                )
+            }
+            Some(format) => Ok(format),
+            None => bail!(
+                unsupported_export(text.expose())
+                    .unwrap_or("found no tokens in any known format; pass --format to see why")
+            ),
+        }
+    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! `tessera token init`: enroll a token of any type.
 
 use clap::Args;
+use qrcode::{Color, EcLevel, QrCode};
 use serde_json::{Map, Value, json};
 use tessera_client::{Client, InitRequest, Secret, TokenSelector};
 use tessera_core::algo::otpauth::OtpParameters;
@@ -8,7 +9,7 @@ use tessera_core::import::{Row, normalize_seed, otpauth};
 use tessera_core::policy::nondefault_otp_parameters::APP_WARNING;
 
 use super::list::show_request_for_serial;
-use super::{OwnerOptions, TYPES, changes, terminal_qr};
+use super::{OwnerOptions, TYPES, changes};
 use crate::exit::{UsageError, usage};
 use crate::output::{self, Format};
 use crate::terminal;
@@ -38,6 +39,11 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera token init --type fido2 --owner alice --pin 1234
   tessera token init --type push --owner alice --pin 1234
   tessera token init --type tan --owner alice --pin 1234";
+/// Width of the blank border around the QR code, in modules, as required by ISO/IEC 18004.
+const QUIET_ZONE: usize = 4;
+/// Forces black on white regardless of the terminal theme, because many scanners cannot read inverted QR codes.
+const BLACK_ON_WHITE: &str = "\u{1b}[30;107m";
+const RESET_COLORS: &str = "\u{1b}[0m";
 
 #[derive(Args, Debug)]
 pub(crate) struct Init {
@@ -297,7 +303,7 @@ impl Init {
                     .as_deref()
                     .zip(output::terminal_width())
                     .filter(|_| terminal::enable_escape_sequences(&std::io::stdout()))
-                    .and_then(|(url, width)| terminal_qr::render_lines(url, width));
+                    .and_then(|(url, width)| qr_lines(url, width));
                 for line in code.into_iter().flatten() {
                     output::print_raw(format!("{line}\n").as_bytes());
                 }
@@ -337,6 +343,29 @@ fn text(value: &Value) -> String {
         Value::Array(codes) => codes.iter().map(text).collect::<Vec<_>>().join(" "),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::Object(_) => value.to_string(),
     }
+}
+
+/// Renders the QR code with two rows of modules per line of text. Returns `None` if it is wider than `width`.
+fn qr_lines(text: &str, width: usize) -> Option<Vec<String>> {
+    // The lowest error correction level gives the smallest symbol, and is enough on a screen.
+    let code = QrCode::with_error_correction_level(text, EcLevel::L).ok()?;
+    let (size, side) = (code.width(), code.width() + 2 * QUIET_ZONE);
+    let modules = code.to_colors();
+    let is_dark = |x: usize, y: usize| {
+        let module_index = |at: usize| at.checked_sub(QUIET_ZONE).filter(|at| *at < size);
+        let index = module_index(x).zip(module_index(y)).map(|(x, y)| y * size + x);
+        index.and_then(|index| modules.get(index)) == Some(&Color::Dark)
+    };
+    let line = |y: usize| {
+        let cells = (0..side).map(|x| match (is_dark(x, y), is_dark(x, y + 1)) {
+            (true, true) => '█',
+            (true, false) => '▀',
+            (false, true) => '▄',
+            (false, false) => ' ',
+        });
+        format!("{BLACK_ON_WHITE}{}{RESET_COLORS}", cells.collect::<String>())
+    };
+    (side <= width).then(|| (0..side).step_by(2).map(line).collect())
 }
 
 #[cfg(test)]

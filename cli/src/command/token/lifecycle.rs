@@ -1,9 +1,9 @@
 //! `tessera token enable`, `disable`, `remove`, `reset` and `unassign`, applied to one token, a user's tokens, or the
-//! tokens that match a filter.
+//! tokens that match a filter; and `purge`, which deletes tokens so that they cannot be restored.
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
-use tessera_client::{ChangedTokens, EndSessions};
+use tessera_client::{ChangedTokens, EndSessions, PurgeToken};
 use tessera_core::record::UNVERIFIED_KEY;
 
 use clap::Args;
@@ -15,15 +15,24 @@ use tessera_client::{
 
 use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
 use super::{OwnerOptions, TYPES};
+use crate::command::prompt::Confirmation;
 use crate::command::token_search::{self, FoundTokens};
 use crate::command::{prompt, side_request};
 use crate::exit::usage;
 use crate::output::{self, Format};
 
 /// The API error code for an unknown serial.
-pub(super) const UNKNOWN_SERIAL: i64 = 1102;
+const UNKNOWN_SERIAL: i64 = 1102;
 
 pub(super) const LAST_TOKEN_NOTICE: &str = "if this was a user's last token, their password suffices for self-enrollment and exemptions, if you use them";
+pub(super) const PURGE_EXAMPLES: &str = "Example:
+  tessera token purge OATH0001 OATH0002
+
+Requires the `remove` permission. The audit action is `admin/purge`.
+
+The encrypted seeds remain in existing backups and on stopped nodes. They remain in snapshots until each node has \
+taken two more, about two hours on a cluster in use. They remain in the Raft log until a snapshot covers their whole \
+16 MiB segment and 20,000 entries or 64 MiB follow it, which can take months on a quiet cluster.";
 
 /// Returns the examples for a command's help.
 pub(super) fn examples(command: &str) -> String {
@@ -325,6 +334,40 @@ fn confirm_change(serials: &BTreeSet<String>, change: TokenAction) -> anyhow::Re
     }
     output::note(&format!("{number}: {}", preview.join(" ")));
     prompt::confirm(&format!("{number} will be {}. Continue?", past_participle(change)))
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Purge {
+    /// Serial numbers of existing or removed tokens, without wildcards
+    #[arg(value_name = "SERIAL", required = true)]
+    serials: Vec<String>,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+impl Purge {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let serials = BTreeSet::from_iter(self.serials);
+        let total = serials.len();
+        self.confirmation.confirm(&format!("Purge {}? This cannot be undone.", format_count(total)))?;
+        let purge_one = |serial: String| {
+            let client = client.clone();
+            async move { purge(&client, &serial).await }
+        };
+        let failed = batch_runner::run_all(Vec::from_iter(serials), String::clone, purge_one).await;
+        batch_runner::report(format, "purged", total, &failed)
+    }
+}
+
+async fn purge(client: &Client, serial: &str) -> Result<(), ClientError> {
+    batch_runner::with_retries(|attempt| async move {
+        match client.run(&PurgeToken { serial: serial.to_owned() }).await {
+            // The reply to an earlier attempt was lost.
+            Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if attempt > 1 => Ok(()),
+            result => result.map(drop),
+        }
+    })
+    .await
 }
 
 #[cfg(test)]

@@ -1,12 +1,11 @@
-//! `tessera token find`, `when`, `owner` and `challenges`: token lookups.
+//! `tessera token find`, `when`, `owner`, `challenges` and `otp`: token lookups.
 
 use clap::Args;
 use serde_json::{Value, json};
-use tessera_client::Client;
+use tessera_client::{Client, ClientError, DueOtp};
 
 use super::list::show_request_for_serial;
 use super::{Serial, TYPES};
-use crate::command::not_found;
 use crate::command::timestamp::{format_for_output, format_seconds};
 use crate::output::{self, Format};
 
@@ -78,7 +77,7 @@ impl Challenges {
         if challenges.is_empty()
             && client.show_tokens(&show_request_for_serial(serial)).await?.rows.is_empty()
         {
-            not_found::report(format, &format!("token {serial} not found"))?;
+            output::not_found(format, &format!("token {serial} not found"))?;
         }
         let status =
             |session: &Value| session.get("status").and_then(Value::as_str).unwrap_or_default().to_owned();
@@ -105,5 +104,34 @@ impl Challenges {
         });
         let head = ["TRANSACTION", "TIME", "STATUS", "ANSWERED", "VALID", "MESSAGE"];
         output::list(format, &Value::from_iter(value), &head, rows)
+    }
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct NextOtpsArgs {
+    /// Serial number
+    serial: String,
+    /// Number of OTPs to show; a policy may set a lower limit
+    #[arg(long, short = 'n', value_name = "NUMBER", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
+    count: u32,
+}
+
+impl NextOtpsArgs {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let values = match client.next_otps(&self.serial, self.count).await {
+            Err(ClientError::Status { code: 404 }) => anyhow::bail!(
+                "OTP retrieval is disabled: `gettoken` is in the servers' http.disabled_controllers; \
+                 see docs/reference/tokens.md"
+            ),
+            result => result?,
+        };
+        anyhow::ensure!(
+            !values.is_empty(),
+            "no policy in the gettoken scope allows you to retrieve OTPs for this token"
+        );
+        let as_json = |next: &DueOtp| json!({ "due": next.due, "time": next.time, "otp": next.otp.expose() });
+        let row = |next: &DueOtp| vec![next.due.clone(), next.time.clone(), next.otp.expose().to_owned()];
+        let value = Value::from_iter(values.iter().map(as_json));
+        output::list(format, &value, &["DUE", "FROM (UTC)", "OTP"], values.iter().map(row))
     }
 }

@@ -1,6 +1,7 @@
-//! `tessera user block` and `unblock`.
+//! `tessera user block`, `unblock` and `end-sessions`.
 
-use tessera_client::{BlockUser, UnblockUser};
+use serde_json::json;
+use tessera_client::{BlockUser, EndSessions, UnblockUser};
 use tessera_client::{Client, UserBlock};
 
 use crate::output::{self, Format};
@@ -42,4 +43,18 @@ pub(super) async fn unblock(request: &UnblockUser, client: &Client, format: Form
         ),
     };
     output::result(format, &text, &serde_json::to_value(&result)?)
+}
+
+pub(super) async fn end_sessions(
+    request: &EndSessions,
+    client: &Client,
+    format: Format,
+) -> anyhow::Result<()> {
+    let ended = client.run(request).await?;
+    let suffix = if ended.administrator { ", including admin sessions" } else { "" };
+    let text = format!(
+        "signed out {}{suffix}; portal and OpenID Connect sessions ended: {}",
+        request.user.login, ended.sessions
+    );
+    output::result(format, &text, &json!(ended))
 }

@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::{Client, DiagnoseUser, TokenSelector, UserQuery, UserRef};
 
-use crate::command::{person, side_request};
+use crate::command::{side_request, why};
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
@@ -42,7 +42,8 @@ impl Show {
             fields.extend(diagnosis.person.map(|person| ("person".to_owned(), json!(person))));
             return output::json(&fields);
         }
-        let state = person::lines(&diagnosis).into_iter().map(|(label, text)| vec![label.to_owned(), text]);
+        let state =
+            why::status_lines(&diagnosis).into_iter().map(|(label, text)| vec![label.to_owned(), text]);
         let rows = fields.into_iter().map(|(name, value)| vec![name, output::to_plain_text(&value)]);
         output::table(&["FIELD", "VALUE"], rows.chain(state));
         Ok(())

@@ -1,7 +1,7 @@
-//! `tessera user status`: list users with their enrollment status.
+//! `tessera user status` and `groups`: list users with their enrollment status, and directory groups.
 
 use clap::Args;
-use tessera_client::{Client, UserStatusList, UserWithStatus};
+use tessera_client::{Client, ListGroups, UserStatusList, UserWithStatus};
 use tessera_client::{ListUserStatus, USER_STATUSES};
 
 use crate::command::timestamp::format_seconds;
@@ -77,4 +77,20 @@ fn cells(user: &UserWithStatus, no_login: &str) -> Vec<String> {
         user.last_login.as_deref().map_or_else(|| no_login.to_owned(), format_seconds),
         user.email.clone(),
     ]
+}
+
+pub(super) async fn groups(request: &ListGroups, client: &Client, format: Format) -> anyhow::Result<()> {
+    let list = client.run(request).await?;
+    let groups = list.groups.iter().cloned();
+    let rows = groups.map(|group| vec![group.name, group.members.to_string(), group.resolver, group.id]);
+    output::list(format, &list, &["NAME", "MEMBERS", "RESOLVER", "ID"], rows)?;
+    if let Some(name) = list.unavailable_resolvers.first() {
+        anyhow::bail!("failed to list the groups of resolver {name}");
+    }
+    if let Some(name) = list.truncated_resolvers.first() {
+        anyhow::bail!(
+            "resolver {name} listed only some users or groups; check the bind account's permissions and size limit"
+        );
+    }
+    Ok(())
 }
