@@ -8,11 +8,8 @@
 //! `cli/tests/system/linotp_sites/` compare generated sites with the real servers, and fail on any other difference.
 
 mod audit_export;
-mod clients;
 mod database;
 mod error;
-mod forward_tokens;
-mod hidden_tokens;
 mod installation;
 mod keys;
 mod linotp;
@@ -28,9 +25,9 @@ mod rollback;
 mod server_config;
 mod token_fields;
 mod trial;
+mod unusable_tokens;
 
-pub use audit_export::export_audit_log;
-pub use clients::{parse_network, recent_clients};
+pub use audit_export::{export_audit_log, parse_network, recent_clients};
 pub use error::MigrationError;
 pub use ipnet::IpNet;
 pub use keys::KeyFile;
@@ -60,12 +57,12 @@ pub async fn read(location: &Location, key_file: &KeyFile) -> Result<Plan, Migra
         }
         Product::PrivacyIdea => {
             privacyidea::read(&mut database, &mut installation, &location.config, &mut plan).await?;
-            hidden_tokens::report(&mut plan);
+            unusable_tokens::report_hidden(&mut plan);
         }
     }
     database.close().await?;
     installation.keys.verify()?;
-    forward_tokens::report(&mut plan);
+    unusable_tokens::report_forwarding(&mut plan);
     placeholders::add(&installation.keys.tokens, &mut plan);
     plan.report.entry(Kind::Feature, "safeguards").translate_to("protection.*, security.*").note(
         "unlike the old server, Tessera limits unanswered challenges and rejects disabled accounts; \

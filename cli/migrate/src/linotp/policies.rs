@@ -2,8 +2,7 @@
 
 mod actions;
 pub(super) mod combinations;
-mod exclusions;
-mod time;
+mod conditions;
 
 use tessera_core::policy::action_syntax::RawValue;
 use tessera_core::policy::{PolicyFields, Scope};
@@ -34,7 +33,7 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
             client: field("client").into(),
             time: field("time").into(),
         };
-        exclusions::drop_ignored(&mut record, entry);
+        conditions::drop_ignored_exclusions(&mut record, entry);
         let fields = PolicyFields::from_record(&record);
         record.active = if fields.active { "True" } else { "False" }.into();
         if fields.realm.is_empty() && scope.ignored_conditions().realm {
@@ -150,7 +149,8 @@ impl OldPolicy<'_> {
         }
         // The scopes that ignore the realm ignored the time too, so a narrower window would be further from LinOTP.
         if !self.scope.ignored_conditions().realm {
-            let time = time::translate(&record.time).ok_or("the time condition never matched in LinOTP")?;
+            let time = conditions::translate_time(&record.time)
+                .ok_or("the time condition never matched in LinOTP")?;
             if *time != *record.time {
                 plan.report
                     .entry(Kind::Policy, self.name)

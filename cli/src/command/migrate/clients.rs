@@ -1,11 +1,16 @@
-//! The application that admits the old server's clients, which have no key.
+//! The application that admits the old server's clients, which have no key, and the portal's policy, which must not give
+//! migrated users more self-service than the old server did.
 
 use std::collections::BTreeSet;
 
 use anyhow::Context as _;
 use clap::Args;
-use tessera_client::{Application, Client, ListApplications, SetApplication};
+use tessera_client::{
+    Application, Client, ClientError, ListApplications, Policy, PolicyFilter, SetApplication,
+};
+use tessera_core::decide::system_enrollment::PORTAL_POLICY;
 use tessera_core::record::ApplicationKind;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_migrate::report::{Direction, Kind, Logins};
 use tessera_migrate::{IpNet, Location, Plan, parse_network, recent_clients};
 
@@ -111,4 +116,31 @@ pub(super) async fn applications(client: &Client) -> anyhow::Result<Vec<Applicat
         .into_iter()
         .map(|status| status.application);
     Ok(all.filter(|application| application.radius_clients.is_empty()).collect())
+}
+
+/// Returns the policy as the first run leaves it: without the migrated realms, or inactive if there are no others.
+pub(super) async fn plan_portal(client: &Client, plan: &mut Plan) -> Result<Option<Policy>, ClientError> {
+    let mut policies = client.list_policies(&PolicyFilter::default()).await?.into_iter();
+    let Some(mut policy) = policies.find(|policy| policy.active && policy.name == PORTAL_POLICY) else {
+        return Ok(None);
+    };
+    let entry = plan.report.entry(Kind::Feature, "portal");
+    if client.list_realms().await?.iter().all(|realm| realm.is_admin || plan.realms.contains_key(&realm.name))
+    {
+        policy.active = false;
+        entry.note(format!(
+            "{PORTAL_POLICY} is turned off, so that only the old server's policies allow self-service; \
+             `tessera self-enrollment invite-only` turns it on"
+        ));
+    } else {
+        let mut realms: Vec<String> = policy.realm.split(',').map(|realm| realm.trim().to_owned()).collect();
+        let excluded = plan.realms.keys().filter(|name| *name != ADMIN_REALM).map(|name| format!("!{name}"));
+        let excluded: Vec<String> = excluded.filter(|entry| !realms.contains(entry)).collect();
+        realms.extend(excluded);
+        policy.realm = realms.join(", ");
+        entry.note(format!(
+            "{PORTAL_POLICY} excludes the migrated realms, which keep the old server's self-service"
+        ));
+    }
+    Ok(Some(policy))
 }

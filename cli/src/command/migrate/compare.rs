@@ -10,7 +10,7 @@ use tessera_core::decide::migration::fields::Field;
 use tessera_migrate::report::{Kind, Outcome};
 
 use super::source::Source;
-use super::{batches, conflicts, stale_tokens, transfer};
+use super::{batches, conflicts, transfer};
 use crate::output::{self, Format};
 
 const NOT_COMPARED: [&str; 3] = ["users", "secrets in the configuration", "logins"];
@@ -36,8 +36,8 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
         };
         errors.insert(result.serial, problem);
     }
-    for token in stale_tokens::find(client, &plan.tokens).await? {
-        if let Some(reason) = stale_tokens::why_not_updated(&token, &earlier_runs) {
+    for token in batches::find_stale(client, &plan.tokens).await? {
+        if let Some(reason) = batches::why_not_updated(&token, &earlier_runs) {
             errors.insert(token.serial, reason);
         } else if token.active || !token.single_use {
             errors.insert(token.serial, "deleted or unreadable on the old server".to_owned());

@@ -1,18 +1,21 @@
 //! Has the cluster try the plan's configuration without storing it. `check` and `run` share this step, so a run stops
 //! before its first write, and for a reason that `check` has shown.
 
-use std::collections::BTreeMap;
-use tessera_client::ApplyConfig;
+use std::collections::{BTreeMap, BTreeSet};
+use tessera_client::{ApplyConfig, NewProvider};
+use tessera_core::message::provider_class::ProviderClass;
+use tessera_core::record::Channel;
 
 use serde_json::{Value, json};
 use tessera_client::{ChangeOptions, Client, ClientError, ResolverCheck, ResolverReport};
-use tessera_core::resolver::resolver_name::{ADMIN_REALM, type_name};
+use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, type_name};
 use tessera_core::settings;
 use tessera_migrate::Plan;
 use tessera_migrate::plan::{ResolverDefinition, is_key_pair_setting};
 use tessera_migrate::report::{Direction, Entry, Kind, Logins, Report};
 
 use super::configuration::{import_users, report_difference, split_rejection};
+use crate::command::timestamp;
 
 /// The problems that stop a run, whatever `--accept` says.
 #[derive(Default)]
@@ -197,4 +200,68 @@ fn document(accepted: &[&Item], group: &[Item]) -> Value {
         sections.entry(&item.section).or_default().insert(&item.name, &item.fields);
     }
     json!(sections)
+}
+
+/// Lists the users whose logins are tried. Prefers a resolver that the cluster already has, because a run keeps it.
+pub(super) async fn list_users(client: &Client, plan: &mut Plan) -> Result<(), ClientError> {
+    let existing = client.list_resolvers().await?;
+    let names: BTreeSet<&String> = plan.realms.values().flatten().collect();
+    for name in names.into_iter().filter(|name| *name != LOCAL_ADMIN_RESOLVER) {
+        let planned = plan.resolvers.iter().find(|planned| planned.name == *name);
+        let mut definition = Vec::new();
+        match planned.map(|planned| &planned.definition) {
+            Some(ResolverDefinition::Managed(_)) => continue,
+            Some(ResolverDefinition::External { kind, parameters })
+                if existing.iter().all(|stored| stored.name != *name) =>
+            {
+                definition.push(("type", type_name(*kind)));
+                definition.extend(parameters.iter().map(|(key, value)| (key.as_str(), value.expose())));
+            }
+            Some(ResolverDefinition::External { .. }) | None => {}
+        }
+        let listing = client.migration_users(name, &definition).await.ok();
+        // The resolver's own test says what is wrong with it.
+        if listing.as_ref().is_none_or(|listing| !listing.complete) {
+            plan.report
+                .entry(Kind::Resolver, planned.map_or(name, |planned| &planned.old_name))
+                .note("not all users could be listed, so the report may name some by ID or not at all");
+        }
+        plan.users.extend(listing.map(|listing| (name.clone(), listing)));
+    }
+    Ok(())
+}
+
+pub(super) fn try_logins(plan: &mut Plan) {
+    tessera_migrate::try_logins(plan, timestamp::now());
+    plan.users.clear();
+}
+
+/// Has the cluster test each provider and render its template. No message is sent.
+pub(super) async fn test_providers(client: &Client, plan: &mut Plan) -> Result<(), ClientError> {
+    for provider in &plan.providers {
+        let channel = provider.sends.name();
+        let entry = plan.report.entry(Kind::Provider, &provider.full_name());
+        if matches!(
+            ProviderClass::find(Channel::Sms, &provider.class),
+            Some(ProviderClass::DeviceSms | ProviderClass::FileSms)
+        ) {
+            entry.note("not tested; try it with `tessera provider test` after the run");
+        } else if let Err(problem) = test_provider(client, provider).await? {
+            entry
+                .mark_partial(format!("fails its test: {problem}"))
+                .affect(Direction::MayReject, Logins::with_token_types(&[channel]));
+        }
+    }
+    Ok(())
+}
+
+/// Tests the cluster's provider of that name if there is one, because a run keeps it.
+async fn test_provider(client: &Client, provider: &NewProvider) -> Result<Result<(), String>, ClientError> {
+    let result =
+        if client.list_providers(provider.sends).await?.iter().any(|stored| stored.name == provider.name) {
+            client.test_provider(provider.sends, &provider.name, None).await
+        } else {
+            client.test_provider_draft(provider).await
+        };
+    Ok(split_rejection(result)?.and_then(|outcome| outcome))
 }

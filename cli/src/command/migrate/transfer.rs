@@ -19,11 +19,10 @@ use tessera_migrate::{Location, Plan, export_audit_log};
 
 use super::clients::{self, Clients};
 use super::earlier_runs::EarlierRuns;
-use super::pending::Pending;
 use super::preflight::{self, Blockers};
 use super::source::Source;
-use super::summary::{self, TokenCounts};
-use super::{batches, configuration, conflicts, logins, portal, providers, stale_tokens};
+use super::summary::{self, Pending, TokenCounts};
+use super::{batches, configuration, conflicts};
 use crate::output::{self, Format};
 
 const LISTED_LOSSES_MAX: usize = 30;
@@ -70,7 +69,7 @@ impl Check {
         self.clients.plan(&location, &mut plan, &[], false).await;
         plan.drop_dangling_references(BTreeSet::new());
         plan.policies.report_unknown_time_zone(&mut plan.report);
-        logins::try_all(&mut plan);
+        preflight::try_logins(&mut plan);
         output::note(
             "no server specified; run `tessera login` first to also test the resolvers, users and providers, and check what your cluster would reject",
         );
@@ -98,7 +97,7 @@ impl Check {
         let is_repeat = client.run(&GetMigrationStatus).await?.tokens > 0;
         let admitted =
             self.clients.plan(location, plan, &clients::applications(client).await?, is_repeat).await;
-        Ok((admitted, if is_repeat { None } else { portal::plan(client, plan).await? }))
+        Ok((admitted, if is_repeat { None } else { clients::plan_portal(client, plan).await? }))
     }
 }
 
@@ -129,8 +128,8 @@ impl Transfer {
         plan.report.keep_only(Kind::Token);
         let earlier_runs = conflicts::resolve_references(client, &mut plan).await?;
         let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
-        let stale = stale_tokens::report(client, &mut plan, &earlier_runs).await?;
-        stale_tokens::disable(client, stale.used_up).await?;
+        let stale = batches::report_stale(client, &mut plan, &earlier_runs).await?;
+        batches::disable(client, stale.used_up).await?;
         // This needs the settings that the comparison removes from the plan.
         plan.report_tokenless_owners();
         let pending = compare_configuration(client, &mut plan, &earlier_runs).await;
@@ -213,7 +212,7 @@ impl Run {
         configuration::write_providers_and_settings(client, &mut plan).await?;
         earlier_runs.save(client, &plan).await?;
         let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
-        stale_tokens::disable(client, used_up).await?;
+        batches::disable(client, used_up).await?;
         if let Some(advice) = transfer.missing_acceptance(&plan) {
             transfer.show_report(&mut plan, &written, &pending, format)?;
             bail!("stopped before policies and administrators, because {advice}");
@@ -243,13 +242,13 @@ async fn dry_run(
     resolvers: &[(String, String)],
 ) -> anyhow::Result<(Pending, Blockers, Vec<String>)> {
     if !resolvers.is_empty() {
-        logins::list_users(client, plan).await?;
+        preflight::list_users(client, plan).await?;
     }
-    logins::try_all(plan);
-    providers::test_all(client, plan).await?;
+    preflight::try_logins(plan);
+    preflight::test_providers(client, plan).await?;
     let (pending, mut blockers) = Box::pin(try_configuration(client, plan, earlier_runs, resolvers)).await?;
     send_tokens(client, plan, MigrationMode::Check).await?;
-    let stale = stale_tokens::report(client, plan, earlier_runs).await?;
+    let stale = batches::report_stale(client, plan, earlier_runs).await?;
     blockers.missing_names.extend(stale.problems);
     Ok((pending, blockers, stale.used_up))
 }

@@ -1,8 +1,9 @@
-//! Reports tokens whose owners an earlier resolver of the realm may find too.
-//!
-//! Such a token works on neither server. privacyIDEA treats its owner as having none, but Tessera still requires one.
+//! Reports tokens that do not work in Tessera because of another token or resolver.
 
 use std::collections::BTreeSet;
+
+use serde_json::Value;
+use tessera_core::record::token_info::FORWARD_SERIAL;
 
 use crate::plan::{Plan, Resolver, ResolverDefinition};
 use crate::report::{Direction, Kind, Logins};
@@ -10,7 +11,10 @@ use crate::report::{Direction, Kind, Logins};
 /// With more owners than this, the report names only their resolver.
 const LISTED_OWNERS_MAX: usize = 50;
 
-pub(crate) fn report(plan: &mut Plan) {
+/// Reports tokens whose owners an earlier resolver of the realm may find too.
+///
+/// Such a token works on neither server. privacyIDEA treats its owner as having none, but Tessera still requires one.
+pub(crate) fn report_hidden(plan: &mut Plan) {
     if !plan.policies.allows_tokenless_users() {
         return;
     }
@@ -44,4 +48,21 @@ pub(crate) fn report(plan: &mut Plan) {
 fn may_share_ids(one: &Resolver, other: &Resolver) -> bool {
     use ResolverDefinition::External;
     matches!((&one.definition, &other.definition), (External { kind: a, .. }, External { kind: b, .. }) if a == b)
+}
+
+/// Reports forward tokens whose target is disabled. They work on the old server.
+pub(crate) fn report_forwarding(plan: &mut Plan) {
+    let disabled: BTreeSet<_> =
+        plan.tokens.iter().filter(|token| !token.active).map(|token| &*token.serial).collect();
+    for token in plan.tokens.iter().filter(|token| token.active && token.token_type == "forward") {
+        let target = token.info.get(FORWARD_SERIAL).and_then(Value::as_str);
+        if let Some(target) = target.filter(|target| disabled.contains(target)) {
+            plan.report
+                .entry(Kind::Token, &token.serial)
+                .note(format!(
+                    "works only while its target {target} is enabled; unassign and enable that token"
+                ))
+                .affect(Direction::MayReject, Logins::with_token(&token.serial, token.owner.as_ref()));
+        }
+    }
 }
