@@ -11,42 +11,18 @@ use tessera_core::text::csv;
 
 pub use effect::{Direction, Effect, Logins};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
-    Policy,
-    Resolver,
-    Realm,
-    Provider,
-    Setting,
-    Administrator,
-    /// A feature of the old server that Tessera lacks.
-    Feature,
-    Token,
-}
-
-impl Kind {
-    pub const ALL: [Self; 8] = [
-        Self::Token,
-        Self::Policy,
-        Self::Resolver,
-        Self::Realm,
-        Self::Provider,
-        Self::Setting,
-        Self::Administrator,
-        Self::Feature,
-    ];
-
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Policy => "policy",
-            Self::Resolver => "resolver",
-            Self::Realm => "realm",
-            Self::Provider => "provider",
-            Self::Setting => "setting",
-            Self::Administrator => "administrator",
-            Self::Feature => "feature",
-            Self::Token => "token",
-        }
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum Kind {
+        Token = "token",
+        Policy = "policy",
+        Resolver = "resolver",
+        Realm = "realm",
+        Provider = "provider",
+        Setting = "setting",
+        Administrator = "administrator",
+        /// A feature of the old server that Tessera lacks.
+        Feature = "feature",
     }
 }
 
@@ -160,12 +136,19 @@ impl Report {
     }
 
     /// Returns the entries by urgency: losses that weaken security, losses that reject logins, other losses, notes,
-    /// and then the rest.
+    /// and then the rest. Among equals, tokens come last.
     pub fn entries(&self) -> Vec<(Kind, &str, &Entry)> {
         let mut entries: Vec<_> =
             self.0.iter().map(|((kind, name), entry)| (*kind, name.as_str(), entry)).collect();
-        entries.sort_by_key(|(_, _, entry)| {
-            (!entry.weakens_security, !entry.is_loss(), entry.affects.is_empty(), entry.notes.is_empty())
+        entries.sort_by_key(|(kind, _, entry)| {
+            let is_token = *kind == Kind::Token;
+            (
+                !entry.weakens_security,
+                !entry.is_loss(),
+                entry.affects.is_empty(),
+                entry.notes.is_empty(),
+                is_token,
+            )
         });
         entries
     }
@@ -212,7 +195,7 @@ impl FromStr for Acceptance {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let (kind, name) = text.split_once(':').unwrap_or((text, "*"));
-        let kind = Kind::ALL.into_iter().find(|known| known.name() == kind);
+        let kind = Kind::named(kind);
         if kind.is_none() && text != "all" {
             let kinds = Kind::ALL.map(Kind::name).join(", ");
             return Err(format!("expected all, KIND or KIND:NAME, where KIND is one of {kinds}"));

@@ -19,7 +19,7 @@ use tessera_core::time::UnixMillis;
 use self::accounts::{Account, Accounts};
 use self::findings::{Finding, Findings};
 use self::rehearsal::{Login, Rehearsal, TrialError};
-use self::variants::Variants;
+use self::variants::Variant;
 use crate::plan::Plan;
 use crate::report::Kind;
 
@@ -40,7 +40,7 @@ pub fn try_logins(plan: &mut Plan, now: UnixMillis) {
 
 fn find_differences(plan: &Plan, accounts: &Accounts, now: UnixMillis) -> Result<Findings, TrialError> {
     let rehearsal = Rehearsal::new(plan, accounts, now);
-    let (listed, unlisted) = (Variants::new(plan, true), Variants::new(plan, false));
+    let (listed, unlisted) = (variants::all(plan, true), variants::all(plan, false));
     let mut findings = Findings::default();
     // One login stands for all users who have the same kinds of tokens, namesakes and policies.
     let mut groups = BTreeMap::<_, Vec<usize>>::new();
@@ -60,13 +60,13 @@ fn find_differences(plan: &Plan, accounts: &Accounts, now: UnixMillis) -> Result
 fn try_account(
     plan: &Plan,
     rehearsal: &Rehearsal<'_>,
-    variants: &Variants,
+    variants: &[Variant],
     account: &Account,
 ) -> Result<BTreeSet<Finding>, TrialError> {
     let state = rehearsal.state_with_tokens(account)?;
     let mut found = BTreeSet::new();
     for realm in account.realms.iter().filter(|realm| *realm != ADMIN_REALM) {
-        for variant in variants.iter() {
+        for variant in variants {
             for address in variant.addresses(rehearsal.accounts, account, realm) {
                 let login = Login { rehearsal, account, realm, address, variant };
                 found.extend(exemptions::compare(plan, &login, &state)?);

@@ -29,8 +29,6 @@ use crate::policies::{decides_logins, format_action, has_time_window};
 const SINGLE_POLICIES_MAX: usize = 8;
 const ADDRESSES_MAX: usize = 64;
 
-pub(super) struct Variants(Vec<Variant>);
-
 pub(super) struct Variant {
     pub(super) policies: PolicySet,
     /// Lacks `setrealm`, because users are tried in each of their realms anyway.
@@ -39,43 +37,36 @@ pub(super) struct Variant {
     pub(super) local_logins: Arc<Configuration>,
 }
 
-impl Variants {
-    pub(super) fn new(plan: &Plan, for_listed_users: bool) -> Self {
-        let (uncertain, certain): (Vec<&Policy>, Vec<&Policy>) =
-            (plan.policies.iter()).filter(|policy| decides_logins(policy)).partition(|policy| {
-                has_time_window(&policy.fields.time) || !knows_users(policy, for_listed_users)
-            });
-        let base = configuration_without_policies(plan);
-        let variant = |assumed: &[&Policy]| {
-            let compile = |omitted: &[&str]| {
-                let policies = certain.iter().chain(assumed);
-                PolicySet::compile(policies.filter_map(|policy| {
-                    Some((policy.name.clone(), Arc::new(rewrite(policy, for_listed_users, omitted)?)))
-                }))
-            };
-            // The old server's callers keep LinOTP's rules, whichever addresses they have.
-            let without = |omitted: &[&str]| {
-                Arc::new(Configuration {
-                    policies: compile(omitted),
-                    admits_unknown_callers: true,
-                    ..base.clone()
-                })
-            };
-            Variant {
-                policies: compile(&[]),
-                logins: without(&[SETREALM.name]),
-                local_logins: without(&[SETREALM.name, FORWARD_SERVER.name]),
-            }
+pub(super) fn all(plan: &Plan, for_listed_users: bool) -> Vec<Variant> {
+    let (uncertain, certain): (Vec<&Policy>, Vec<&Policy>) = (plan.policies.iter())
+        .filter(|policy| decides_logins(policy))
+        .partition(|policy| has_time_window(&policy.fields.time) || !knows_users(policy, for_listed_users));
+    let base = configuration_without_policies(plan);
+    let variant = |assumed: &[&Policy]| {
+        let compile = |omitted: &[&str]| {
+            let policies = certain.iter().chain(assumed);
+            PolicySet::compile(policies.filter_map(|policy| {
+                Some((policy.name.clone(), Arc::new(rewrite(policy, for_listed_users, omitted)?)))
+            }))
         };
-        let mut variants = vec![variant(&[])];
-        variants.extend(uncertain.chunks(1).take(SINGLE_POLICIES_MAX).map(variant));
-        variants.extend((uncertain.len() > 1).then(|| variant(&uncertain)));
-        Self(variants)
-    }
-
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Variant> {
-        self.0.iter()
-    }
+        // The old server's callers keep LinOTP's rules, whichever addresses they have.
+        let without = |omitted: &[&str]| {
+            Arc::new(Configuration {
+                policies: compile(omitted),
+                admits_unknown_callers: true,
+                ..base.clone()
+            })
+        };
+        Variant {
+            policies: compile(&[]),
+            logins: without(&[SETREALM.name]),
+            local_logins: without(&[SETREALM.name, FORWARD_SERVER.name]),
+        }
+    };
+    let mut variants = vec![variant(&[])];
+    variants.extend(uncertain.chunks(1).take(SINGLE_POLICIES_MAX).map(variant));
+    variants.extend((uncertain.len() > 1).then(|| variant(&uncertain)));
+    variants
 }
 
 impl Variant {

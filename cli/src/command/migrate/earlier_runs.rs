@@ -106,7 +106,7 @@ impl EarlierRuns {
 /// The item is not deleted, because it may come from another old server or be in use by now.
 fn report_leftover(item: &str, report: &mut Report) {
     let Some((kind, name)) = item.split_once(':') else { return };
-    let Some(kind) = Kind::ALL.into_iter().find(|known| known.name() == kind) else { return };
+    let Some(kind) = Kind::named(kind) else { return };
     let reason =
         "an earlier run created this, but the old server no longer has it in this form; delete it in Tessera";
     // `Policies::report_additional` names the logins that a policy affects.
