@@ -5,6 +5,7 @@ use std::time::Duration;
 use reqwest::Url;
 use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use reqwest::redirect::Policy;
+use tessera_proto::Secret;
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -12,7 +13,6 @@ use crate::reply::Reporting;
 use crate::session::Session;
 use crate::tls;
 use crate::transport::{Transport, UrlChoice};
-use tessera_proto::Secret;
 
 /// The header that carries an application's key.
 pub const APPLICATION_KEY_HEADER: &str = "x-tessera-application-key";

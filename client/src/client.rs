@@ -2,9 +2,9 @@
 
 use std::fmt;
 use std::sync::Arc;
-use tessera_proto::{RequestClass, Secret};
 
 use serde_json::Value;
+use tessera_proto::{RequestClass, Secret};
 use zeroize::Zeroizing;
 
 use crate::error::ClientError;

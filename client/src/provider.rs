@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use serde_json::Value;
+use tessera_proto::{Secret, named_enum};
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::reply::Reply;
-use tessera_proto::{Secret, named_enum};
 
 named_enum! {
     /// The kind of message that a provider sends. Its name is the API's `type` parameter.

@@ -3,7 +3,6 @@
 
 use reqwest::header::{HeaderMap, SET_COOKIE};
 use serde::{Deserialize, Serialize};
-
 use tessera_proto::secret::{self, Secret};
 
 const ACCESS_COOKIE: &str = "access_token_cookie";

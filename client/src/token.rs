@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use serde_json::{Map, Value};
+use tessera_proto::{Secret, TokenLink, UserRef};
 
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::reply::Reply;
 use crate::transport::present;
 use crate::user::UserParameters as _;
-use tessera_proto::UserRef;
-use tessera_proto::{Secret, TokenLink};
 
 const SEED_PREFIX: &str = "seed://";
 

@@ -1,11 +1,11 @@
 //! User references, user listing and user imports.
 
 use std::collections::BTreeMap;
-use tessera_proto::migration::ListedUsers;
-use tessera_proto::{RequestClass, UserRef};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use tessera_proto::migration::ListedUsers;
+use tessera_proto::{RequestClass, UserRef};
 
 use crate::client::{Client, upload_body};
 use crate::error::ClientError;

@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use tessera_core::decide::system::self_enrollment::PORTAL_POLICY;
+use tessera_core::decide::system_enrollment::PORTAL_POLICY;
 use tessera_core::policy::action_syntax::{RawValue, quoted};
-use tessera_core::policy::catalogue;
 use tessera_core::policy::forward_server::allow_unsigned;
 use tessera_core::policy::validate::normalize_policy;
 use tessera_core::policy::value::ActionValue as _;
-use tessera_core::policy::{ColumnError, Policy, Scope};
+use tessera_core::policy::{ColumnError, Policy, Scope, catalogue};
 use tessera_core::record::PolicyV1;
 
 use crate::report::{Direction, Entry, Kind, Logins, Report};

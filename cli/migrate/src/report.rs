@@ -6,10 +6,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::str::FromStr;
 
+pub use effect::{Direction, Effect, Logins};
 use tessera_core::named_enum;
 use tessera_core::text::csv;
-
-pub use effect::{Direction, Effect, Logins};
 
 named_enum! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -7,9 +7,9 @@ mod role;
 use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::{
-    AddAdmin, CreateApiKey, ListAdmins, ListApiKeys, RemoveAdmin, RevokeApiKey, SetAdminPassword,
+    AddAdmin, Client, CreateApiKey, ListAdmins, ListApiKeys, RemoveAdmin, RevokeApiKey, Secret,
+    SetAdminPassword,
 };
-use tessera_client::{Client, Secret};
 use tessera_core::time::UnixMillis;
 
 use super::prompt;

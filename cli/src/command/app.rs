@@ -5,10 +5,9 @@ mod key;
 mod show;
 
 use std::time::Duration;
-use tessera_client::{ListRadiusClients, TestApplication, TestLogin};
 
 use clap::Subcommand;
-use tessera_client::{Client, ClientError, RadiusTrial};
+use tessera_client::{Client, ClientError, ListRadiusClients, RadiusTrial, TestApplication, TestLogin};
 use tessera_core::record::{ApplicationKind, FirstFactor};
 
 use super::{radius, side_request};

@@ -8,11 +8,10 @@ mod verify_export;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use tessera_client::{GetAuditKey, GetAuditStatus};
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
-use tessera_client::{AuditGap, Client, HistoryCheck};
+use tessera_client::{AuditGap, Client, GetAuditKey, GetAuditStatus, HistoryCheck};
 
 pub(super) use self::search::note_if_unavailable;
 use super::connection::{AdminClient, Connection};

@@ -7,20 +7,18 @@ mod summary;
 mod units;
 
 use std::path::{Path, PathBuf};
-use tessera_client::ConfirmBackup;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::Secret;
+use tessera_client::{ConfirmBackup, Secret};
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::user_input::trim_secret_line;
 use tessera_node::NodeConfig;
 use tessera_node::backup::{self, BackupContents, BackupKey, BackupSecret, BackupWriter, RestoreOptions};
 use tessera_node::keys::{StoredKeys, secret_file};
-use tessera_node::recovery::stopped_node::DEFAULT_OTPS_TO_SKIP;
-use tessera_node::recovery::stopped_node::StoppedNode;
+use tessera_node::recovery::stopped_node::{DEFAULT_OTPS_TO_SKIP, StoppedNode};
 
 pub(super) use self::enable::Enable;
 pub(super) use self::job::BACKUP_KEY_FILE;

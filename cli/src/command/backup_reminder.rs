@@ -1,7 +1,6 @@
 //! Tells an operator who removes or replaces a node that its machine takes backups.
 
-use tessera_client::Client;
-use tessera_client::ListApiKeys;
+use tessera_client::{Client, ListApiKeys};
 use tessera_core::decide::cluster::backup_jobs::BackupJob;
 
 use super::side_request;

@@ -1,8 +1,7 @@
 //! `tessera doctor`: report problems in the configuration and the cluster, each with a fix.
 
 use clap::Args;
-use tessera_client::Finding;
-use tessera_client::RunDoctor;
+use tessera_client::{Finding, RunDoctor};
 
 use super::connection::Connection;
 use crate::output::{self, Format};

@@ -4,13 +4,11 @@
 mod file;
 
 use std::time::{Duration, Instant};
-use tessera_client::GetKeyStatus;
-use tessera_client::RotateKey;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{Client, ClientError, KeyState, KeyStatus};
+use tessera_client::{Client, ClientError, GetKeyStatus, KeyState, KeyStatus, RotateKey};
 
 use super::connection::Connection;
 use crate::exit::is_transient;

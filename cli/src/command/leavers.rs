@@ -1,12 +1,9 @@
 //! `tessera leavers`: the job that retires orphaned and unused tokens.
 
 use std::time::Duration;
-use tessera_client::GetLeaversStatus;
-use tessera_client::PlanLeavers;
-use tessera_client::RunLeavers;
 
 use clap::Subcommand;
-use tessera_client::{Client, LeaversStatus, SkippedResolver};
+use tessera_client::{Client, GetLeaversStatus, LeaversStatus, PlanLeavers, RunLeavers, SkippedResolver};
 
 use crate::command::timestamp::format_seconds;
 use crate::output::{self, Format};

@@ -14,14 +14,11 @@ use tessera_core::import::FILE_BYTES_MAX;
 use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
 use tessera_core::text::charset::decode_text;
 
-use super::realm;
-use super::side_request;
 use super::suggested_values::SuggestedValues;
-use super::what_changed;
+use super::{realm, side_request, what_changed};
 use crate::exit::usage;
-use crate::impact;
-use crate::input;
 use crate::output::{self, Format};
+use crate::{impact, input};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Policy {

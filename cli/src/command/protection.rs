@@ -3,9 +3,7 @@
 use anyhow::ensure;
 use clap::Subcommand;
 use serde_json::json;
-use tessera_client::ListBlockedSources;
-use tessera_client::UnblockSource;
-use tessera_client::{BlockedSources, Client};
+use tessera_client::{BlockedSources, Client, ListBlockedSources, UnblockSource};
 
 use super::timestamp::format_seconds;
 use crate::output::{self, Format};

@@ -2,9 +2,9 @@
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{Client, ClientError, RadiusClients, RadiusTrial, Secret};
 use tessera_client::{
-    ListApplications, ListRadiusClients, RemoveRadiusClient, SetRadiusClient, TestLogin, TestRadiusClient,
+    Client, ClientError, ListApplications, ListRadiusClients, RadiusClients, RadiusTrial, RemoveRadiusClient,
+    Secret, SetRadiusClient, TestLogin, TestRadiusClient,
 };
 use tessera_core::user::user_input::trim_secret_line;
 

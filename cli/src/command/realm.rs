@@ -9,9 +9,7 @@ use tessera_client::{
 
 use super::prompt::Confirmation;
 use super::resolver::format_resolvers;
-use super::side_request;
-use super::token_search;
-use super::what_changed;
+use super::{side_request, token_search, what_changed};
 use crate::exit::usage;
 use crate::impact;
 use crate::output::{self, Format};

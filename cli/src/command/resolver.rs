@@ -9,9 +9,8 @@ use tessera_client::{Client, Method, ResolverCheck, ResolverReport};
 use tessera_core::resolver::failure::FailureCause;
 
 use super::prompt::Confirmation;
-use super::side_request;
 use super::test_first::TestFirst;
-use super::what_changed;
+use super::{side_request, what_changed};
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]

@@ -1,8 +1,7 @@
 //! `tessera self-enrollment`: let users enroll their first token in the portal.
 
 use clap::Subcommand;
-use tessera_client::Client;
-use tessera_client::{GetSelfEnrollment, SetSelfEnrollment};
+use tessera_client::{Client, GetSelfEnrollment, SetSelfEnrollment};
 
 use super::what_changed;
 use crate::output::{self, Format};

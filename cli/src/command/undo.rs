@@ -3,8 +3,7 @@
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{Client, RestoredToken, SkippedToken, UndoFilter};
-use tessera_client::{ListUndoOperations, RestoreTokens};
+use tessera_client::{Client, ListUndoOperations, RestoreTokens, RestoredToken, SkippedToken, UndoFilter};
 use tessera_core::settings::parse_duration;
 
 use super::prompt;

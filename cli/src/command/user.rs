@@ -8,20 +8,19 @@ mod status;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
-use tessera_client::{BlockUser, EndSessions, ListGroups, UnblockUser};
 
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
-use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, UserRow};
+use tessera_client::{
+    BlockUser, Client, EndSessions, ImportedUsers, ListGroups, Method, ShowRequest, UnblockUser, UserQuery,
+    UserRow,
+};
 use tessera_core::import::FILE_BYTES_MAX;
 
 use super::prompt::Confirmation;
 use super::resolver::{format_resolvers, resolver_name};
-use super::side_request;
 use super::table_args::TableArgs;
-use super::token_search;
-use super::what_changed;
-use super::{realm, resolver};
+use super::{realm, resolver, side_request, token_search, what_changed};
 use crate::input;
 use crate::output::{self, Format};
 

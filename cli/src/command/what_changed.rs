@@ -4,9 +4,8 @@
 //! secrets are already masked.
 
 use std::collections::{BTreeMap, BTreeSet};
-use tessera_client::{DiffConfig, GetConfigHistory};
 
-use tessera_client::{Client, ClientError, ConfigItemDiff};
+use tessera_client::{Client, ClientError, ConfigItemDiff, DiffConfig, GetConfigHistory};
 use tessera_core::secret::url_password::SECRET_MASK;
 
 use super::side_request::or_warn;

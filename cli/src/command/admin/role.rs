@@ -2,8 +2,9 @@
 
 use clap::Subcommand;
 use serde_json::Value;
-use tessera_client::{Client, ClientError, RoleAssignment, RoleHolder, TokenLink};
-use tessera_client::{ListRoles, RemoveRole, SetRole};
+use tessera_client::{
+    Client, ClientError, ListRoles, RemoveRole, RoleAssignment, RoleHolder, SetRole, TokenLink,
+};
 
 use crate::command::side_request;
 use crate::command::timestamp::format_seconds;

@@ -3,9 +3,8 @@
 use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::{
-    AddApplicationKey, ListSigningKeys, RevokeApplicationKey, RotateSigningKeys, SigningKey,
+    AddApplicationKey, Client, ListSigningKeys, RevokeApplicationKey, RotateSigningKeys, Secret, SigningKey,
 };
-use tessera_client::{Client, Secret};
 
 use super::show::format_time;
 use crate::command::prompt::Confirmation;

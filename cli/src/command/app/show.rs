@@ -1,8 +1,9 @@
 //! `tessera app list` and `tessera app show`.
 
 use anyhow::Context as _;
-use tessera_client::ListApplications;
-use tessera_client::{Application, ApplicationPolicy, ApplicationStatus, Client, OtherClients};
+use tessera_client::{
+    Application, ApplicationPolicy, ApplicationStatus, Client, ListApplications, OtherClients,
+};
 use tessera_core::record::FirstFactor;
 use tessera_core::time::UnixMillis;
 

@@ -1,10 +1,10 @@
 //! `tessera backup enable`: sets up scheduled backups on this machine.
 
 use std::path::{Path, PathBuf};
-use tessera_client::{CreateApiKey, RevokeApiKey};
 
 use clap::Args;
 use serde_json::json;
+use tessera_client::{CreateApiKey, RevokeApiKey};
 use tessera_core::decide::admins::api_key::BACKUP_SCOPE;
 use tessera_core::decide::cluster::backup_jobs::BackupJob;
 use tessera_node::NodeConfig;

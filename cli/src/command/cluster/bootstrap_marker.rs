@@ -21,8 +21,7 @@ use serde_json::{Value, json};
 use tessera_node::keys::secret_file;
 use tokio::time::Instant;
 
-use crate::output;
-use crate::{exit, private_file};
+use crate::{exit, output, private_file};
 
 /// The directory with the pod's service account credentials.
 const SERVICE_ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";

@@ -1,7 +1,6 @@
 //! `tessera cluster compare`: check that all nodes hold the same state.
 
-use tessera_client::CompareStates;
-use tessera_client::{NodeStatus, StateComparison};
+use tessera_client::{CompareStates, NodeStatus, StateComparison};
 
 use crate::command::connection::Connection;
 use crate::exit::CheckIncomplete;

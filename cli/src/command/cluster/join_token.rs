@@ -1,11 +1,10 @@
 //! `tessera cluster token` and `tessera cluster replace`.
 
 use std::time::Duration;
-use tessera_client::IssueJoinToken;
 
 use clap::Args;
 use serde_json::json;
-use tessera_client::{Client, JoinToken};
+use tessera_client::{Client, IssueJoinToken, JoinToken};
 
 use super::progress::{self, Poll, quorum_summary};
 use crate::command::backup_reminder;

@@ -6,12 +6,11 @@
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use tessera_client::IssueJoinToken;
 
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
-use tessera_client::{ClientError, JoinToken};
+use tessera_client::{ClientError, IssueJoinToken, JoinToken};
 use tessera_node::backup::{BackupKey, BackupSecret, RestoreOptions};
 use tessera_node::keys::secret_file;
 use tessera_node::membership::start_request::{self, StartRequest};

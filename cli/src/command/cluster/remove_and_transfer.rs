@@ -2,12 +2,11 @@
 
 use std::fmt::Display;
 use std::time::Duration;
-use tessera_client::{LeaveCluster, RemoveNode};
 
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
-use tessera_client::{Client, ClientError, ClusterStatus};
+use tessera_client::{Client, ClientError, ClusterStatus, LeaveCluster, RemoveNode};
 use tokio::time::{Instant, sleep};
 
 use super::progress::{self, Poll, quorum_summary};

@@ -2,12 +2,11 @@
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use tessera_client::{LeaveCluster, RemoveNode};
 
 use anyhow::ensure;
 use clap::Args;
 use serde_json::json;
-use tessera_client::{ClusterStatus, NodeStatus};
+use tessera_client::{ClusterStatus, LeaveCluster, NodeStatus, RemoveNode};
 use tokio::time::{Instant, sleep};
 
 use super::progress::quorum_summary;

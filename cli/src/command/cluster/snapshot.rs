@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::time::Duration;
-use tessera_client::TakeSnapshot;
 
 use clap::Args;
 use serde_json::json;
-use tessera_client::ClusterStatus;
+use tessera_client::{ClusterStatus, TakeSnapshot};
 
 use super::progress::{self, Poll};
 use crate::command::connection::Connection;

@@ -3,12 +3,11 @@
 use std::fs::File;
 use std::io::{Read, Write as _};
 use std::path::{Path, PathBuf};
-use tessera_client::{ApplyConfig, ExportConfig};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
 use serde_json::{Number, Value};
-use tessera_client::Client;
+use tessera_client::{ApplyConfig, Client, ExportConfig};
 use tessera_core::decide::system::policy::SIGN_IN_WARNING;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::user_input::trim_secret_line;

@@ -1,8 +1,9 @@
 //! `tessera config history`, `diff` and `rollback`, and the report that `apply` shares with them.
 
 use clap::Args;
-use tessera_client::{ChangeOptions, ConfigReport, DiffConfig, GetConfigHistory, RollbackConfig};
-use tessera_client::{Client, ConfigChange};
+use tessera_client::{
+    ChangeOptions, Client, ConfigChange, ConfigReport, DiffConfig, GetConfigHistory, RollbackConfig,
+};
 
 use crate::command::prompt::Confirmation;
 use crate::command::timestamp::{format_for_output, format_seconds};

@@ -3,18 +3,17 @@
 //! All data is created through the API, and the logins really happen. The company has its own realm, which leaves the
 //! realm `demo` small enough for examples and scripts.
 
-use anyhow::Context as _;
 use std::time::SystemTime;
-use tessera_client::{
-    AddAdmin, ListAdmins, ListApplications, OidcChange, RemoveApplication, RoleName, SetAdminPassword,
-    SetApplication, SetSelfEnrollment,
-};
-use tessera_core::record::{ApplicationKind, FirstFactor};
 
+use anyhow::Context as _;
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
-use tessera_client::{CheckRequest, Client, Method, Policy, PolicyFilter, Secret};
+use tessera_client::{
+    AddAdmin, CheckRequest, Client, ListAdmins, ListApplications, Method, OidcChange, Policy, PolicyFilter,
+    RemoveApplication, RoleName, Secret, SetAdminPassword, SetApplication, SetSelfEnrollment,
+};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
+use tessera_core::record::{ApplicationKind, FirstFactor};
 use tessera_core::settings::branding::BANNER_KEY;
 use tokio::task::JoinSet;
 

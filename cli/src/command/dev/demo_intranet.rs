@@ -8,11 +8,10 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
-use axum::Router;
 use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
-use axum::response;
 use axum::routing::get;
+use axum::{Router, response};
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER_PERMISSIVE as HEX};
 use maud::{DOCTYPE, Html, html};
 use reqwest::header::CONTENT_TYPE;

@@ -3,13 +3,12 @@
 
 use std::collections::BTreeSet;
 use std::time::Duration;
-use tessera_client::migration::{ListMigrationChanges, TokenOrigin};
+
+use tessera_client::migration::{ListMigrationChanges, TokenChange, TokenOrigin};
+use tessera_client::{Client, ClientError, TokenSelector};
 use tessera_core::decide::migration::source::SourceToken;
 use tessera_migrate::Plan;
 use tessera_migrate::report::{Direction, Kind, Logins};
-
-use tessera_client::migration::TokenChange;
-use tessera_client::{Client, ClientError, TokenSelector};
 
 use super::earlier_runs::{EarlierRuns, Removed};
 use crate::exit::is_transient;

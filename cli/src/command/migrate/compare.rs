@@ -1,11 +1,10 @@
 //! `tessera migrate compare`.
 
 use std::collections::BTreeMap;
-use tessera_client::migration::CompareTokens;
 
 use serde_json::json;
 use tessera_client::Client;
-use tessera_client::migration::ComparisonState;
+use tessera_client::migration::{CompareTokens, ComparisonState};
 use tessera_core::decide::migration::fields::Field;
 use tessera_migrate::report::{Kind, Outcome};
 

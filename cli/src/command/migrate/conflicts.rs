@@ -1,9 +1,9 @@
 //! Compares the plan with the cluster's configuration. Existing resolvers, realms and providers are never overwritten.
 
 use std::collections::BTreeMap;
-use tessera_client::migration::GetMigrationStatus;
 
 use serde_json::Value;
+use tessera_client::migration::GetMigrationStatus;
 use tessera_client::{Client, NewProvider, Provider, ProviderType, ResolverDetail};
 use tessera_core::configuration::fields::secret_masking::{self, resolver_syntax};
 use tessera_core::configuration::fields::{by_key, resolver};

@@ -3,13 +3,12 @@
 //! The server itself keeps deleted tokens, administrators and policies from being created again.
 
 use std::collections::{BTreeMap, BTreeSet};
-use tessera_client::migration::TokenChange;
-use tessera_client::{ClientError, ListAdmins, Policy};
-use tessera_core::decide::migration::fields::Field;
-use tessera_core::policy::condition::user::with_resolver_renamed;
 
 use anyhow::Context as _;
-use tessera_client::{Client, PolicyFilter, ProviderType};
+use tessera_client::migration::TokenChange;
+use tessera_client::{Client, ClientError, ListAdmins, Policy, PolicyFilter, ProviderType};
+use tessera_core::decide::migration::fields::Field;
+use tessera_core::policy::condition::user::with_resolver_renamed;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_migrate::Plan;
 use tessera_migrate::plan::ResolverDefinition;

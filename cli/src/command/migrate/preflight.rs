@@ -2,12 +2,13 @@
 //! before its first write, and for a reason that `check` has shown.
 
 use std::collections::{BTreeMap, BTreeSet};
-use tessera_client::{ApplyConfig, NewProvider};
-use tessera_core::message::provider_class::ProviderClass;
-use tessera_core::record::Channel;
 
 use serde_json::{Value, json};
-use tessera_client::{ChangeOptions, Client, ClientError, ResolverCheck, ResolverReport};
+use tessera_client::{
+    ApplyConfig, ChangeOptions, Client, ClientError, NewProvider, ResolverCheck, ResolverReport,
+};
+use tessera_core::message::provider_class::ProviderClass;
+use tessera_core::record::Channel;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, type_name};
 use tessera_core::settings;
 use tessera_migrate::Plan;

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::BufWriter;
 use std::path::PathBuf;
-use tessera_client::migration::GetMigrationStatus;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
 use tessera_client::migration::{
-    MigrateAdmins, MigratePolicies, MigrateTokens, MigrationOutcome, MigrationResult, RecordAuditExport,
+    GetMigrationStatus, MigrateAdmins, MigratePolicies, MigrateTokens, MigrationOutcome, MigrationResult,
+    RecordAuditExport,
 };
 use tessera_client::{Client, Policy, PolicyFilter, ShowRequest};
 use tessera_core::record::CREDENTIAL_ID;

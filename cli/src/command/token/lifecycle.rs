@@ -3,15 +3,14 @@
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
-use tessera_client::{ChangedTokens, EndSessions, PurgeToken};
-use tessera_core::record::UNVERIFIED_KEY;
 
 use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{
-    Client, ClientError, DiagnoseUser, Diagnosis, ShowRequest, TokenAction, TokenRow, TokenSelector,
-    UserChange, UserRef,
+    ChangedTokens, Client, ClientError, DiagnoseUser, Diagnosis, EndSessions, PurgeToken, ShowRequest,
+    TokenAction, TokenRow, TokenSelector, UserChange, UserRef,
 };
+use tessera_core::record::UNVERIFIED_KEY;
 
 use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
 use super::{OwnerOptions, TYPES};

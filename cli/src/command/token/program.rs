@@ -12,12 +12,11 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
-use zeroize::Zeroizing;
-
 pub(super) use etoken::EXAMPLES as ETOKEN_EXAMPLES;
 pub(crate) use etoken::ProgramETokens;
 pub(super) use yubikey::EXAMPLES as YUBIKEY_EXAMPLES;
 pub(crate) use yubikey::ProgramYubikeys;
+use zeroize::Zeroizing;
 
 use crate::output;
 

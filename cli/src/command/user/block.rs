@@ -1,8 +1,7 @@
 //! `tessera user block`, `unblock` and `end-sessions`.
 
 use serde_json::json;
-use tessera_client::{BlockUser, EndSessions, UnblockUser};
-use tessera_client::{Client, UserBlock};
+use tessera_client::{BlockUser, Client, EndSessions, UnblockUser, UserBlock};
 
 use crate::output::{self, Format};
 

@@ -1,12 +1,12 @@
 //! `tessera user invitations`: email enrollment links to many users.
 
 use std::time::Duration;
-use tessera_client::{
-    CancelInvitations, ListInvitationJobs, ListUserStatus, SendReminders, ShowInvitationJob, StartInvitations,
-};
 
 use clap::{Args, Subcommand};
-use tessera_client::{Client, InvitationJob, InvitationJobDetails, InvitationPhase};
+use tessera_client::{
+    CancelInvitations, Client, InvitationJob, InvitationJobDetails, InvitationPhase, ListInvitationJobs,
+    ListUserStatus, SendReminders, ShowInvitationJob, StartInvitations,
+};
 
 use super::status::ensure_complete;
 use crate::command::prompt::Confirmation;

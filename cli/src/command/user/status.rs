@@ -1,8 +1,7 @@
 //! `tessera user status` and `groups`: list users with their enrollment status, and directory groups.
 
 use clap::Args;
-use tessera_client::{Client, ListGroups, UserStatusList, UserWithStatus};
-use tessera_client::{ListUserStatus, USER_STATUSES};
+use tessera_client::{Client, ListGroups, ListUserStatus, USER_STATUSES, UserStatusList, UserWithStatus};
 
 use crate::command::timestamp::format_seconds;
 use crate::output::{self, Format};

@@ -7,11 +7,10 @@ use tessera_core::policy::action_syntax::RawValue;
 use tessera_core::policy::validate::check_action;
 use tessera_core::record::PolicyV1;
 
-use super::actions;
-use super::losses;
 use super::name_lists::is_unrestricted;
 use super::old_server::{OldServer, Version};
 use super::source::SourcePolicy;
+use super::{actions, losses};
 use crate::report::{Direction, Entry, Logins};
 
 /// Scopes without a counterpart in privacyIDEA. Administrators who may write policies are granted every right in these
