@@ -2,8 +2,8 @@
 
 pub(crate) mod audit_event;
 pub(crate) mod authenticator;
-pub(crate) mod breadcrumbs;
-pub(crate) mod form;
+mod breadcrumbs;
+mod form;
 pub(crate) mod group_picker;
 mod icon;
 pub(crate) mod impact;
@@ -13,12 +13,20 @@ mod note;
 pub(crate) mod pager;
 pub(crate) mod role;
 mod secret;
-pub(crate) mod status;
+mod status;
 pub(crate) mod timestamp;
 pub(crate) mod token;
 
-pub(crate) use self::form::{Form, button, field, hidden_input};
+pub(crate) use tessera_core::text::percent::url_encode;
+
+pub(crate) use self::breadcrumbs::breadcrumbs;
+pub(crate) use self::form::{
+    Form, alert, button, cancel_button, checkbox, dialog_buttons, dropdown, extract_refusal, field,
+    form_problem, hidden_input, password_input, problem_text, refusal_of, text, verbatim_input,
+};
+pub(crate) use self::group_picker::GroupPicker;
 pub(crate) use self::icon::Icon;
 pub(crate) use self::note::{Note, Tone};
 pub(crate) use self::secret::copyable_secret;
+pub(crate) use self::status::StatusStyle;
 pub(crate) use self::timestamp::Timestamp;

@@ -5,9 +5,8 @@ use tessera_texts::{Language, msg, say};
 
 use crate::assets::{SCRIPTS, STYLES};
 use crate::brand::Brand;
-use crate::components::status::StatusStyle;
 use crate::components::timestamp::zone_note;
-use crate::components::{Form, Icon, Tone, hidden_input};
+use crate::components::{Form, Icon, StatusStyle, Tone, hidden_input};
 use crate::language::other_languages;
 
 /// A section in the admin UI's navigation.

@@ -19,8 +19,7 @@ use tessera_core::record::Key;
 use tessera_core::user::ApplicationName;
 
 use crate::admin::context::AdminContext;
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::url_encode;
+use crate::components::{breadcrumbs, url_encode};
 use crate::layout::Section;
 
 const LIST_URL: &str = Section::Applications.url();

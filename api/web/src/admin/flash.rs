@@ -9,10 +9,8 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
 use tessera_texts::{Language, msg, say};
 
-use crate::components::form::url_encode;
-use crate::components::token::last_token_notice;
-use crate::components::token::token_url;
-use crate::components::{Form, button};
+use crate::components::token::{last_token_notice, token_url};
+use crate::components::{Form, button, url_encode};
 
 pub(crate) struct Flash<'a> {
     pub(crate) action: &'a str,

@@ -19,13 +19,13 @@ use tessera_core::record::Key;
 use tessera_core::secret::SecretText;
 use tessera_texts::{Language, msg};
 
-pub(crate) use self::field::{ADD_ROW, Control, Field, Group, switch_value};
 use self::field::{Frame, Shown};
 use super::context::AdminContext;
 use super::flash::{self, Flash, session_csrf};
-use crate::components::form::{problem_text, refusal_of};
-use crate::components::{Form, Note, Tone, button, hidden_input};
+use crate::components::{Form, Note, Tone, button, hidden_input, problem_text, refusal_of};
 use crate::layout::Notice;
+
+pub(crate) use self::field::{ADD_ROW, Control, Field, Group, switch_value};
 
 pub(crate) struct Editor {
     pub(crate) language: Language,

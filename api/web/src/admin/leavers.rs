@@ -16,9 +16,8 @@ use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::former_user;
-use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::token::{token_url, undo_notice};
-use crate::components::{Note, Tone, button, hidden_input};
+use crate::components::{Note, Tone, breadcrumbs, button, hidden_input};
 use crate::layout::Section;
 
 const PLAN_TIMEOUT: Duration = Duration::from_secs(120);

@@ -14,9 +14,7 @@ use tessera_texts::{Language, msg, say};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, revision_input};
-use crate::admin::resolvers::handler::extract_refusal;
-use crate::components::form::{problem_text, url_encode};
-use crate::components::{Note, Tone, button, field};
+use crate::components::{Note, Tone, button, extract_refusal, field, problem_text, url_encode};
 use crate::layout::Section;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {

@@ -15,8 +15,7 @@ use tessera_texts::{Language, msg, say};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
-use crate::components::form::{alert, dialog_buttons, form_problem};
-use crate::components::{Note, Tone, button, hidden_input};
+use crate::components::{Note, Tone, alert, button, dialog_buttons, form_problem, hidden_input};
 use crate::layout::Section;
 use crate::local_time::localize;
 

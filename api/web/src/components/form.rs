@@ -4,7 +4,6 @@ use maud::{Html, ToHtml, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_core::decision::Refusal;
-pub(crate) use tessera_core::text::percent::url_encode;
 use tessera_texts::{Language, msg, say};
 
 use super::Icon;
@@ -88,6 +87,16 @@ pub(crate) fn refusal_of(failure: Failure) -> Result<Refusal, Failure> {
     match failure {
         Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => Ok(refusal),
         Failure::Status { .. } | Failure::Run(_) => Err(failure),
+    }
+}
+
+/// Extracts an error that a form can display. Permission and cluster errors are passed on to the error page.
+pub(crate) fn extract_refusal(failure: Failure) -> Result<Refusal, Failure> {
+    match failure {
+        Failure::Refused { refusal: Refusal::NotAllowed(_), .. }
+        | Failure::Status { .. }
+        | Failure::Run(_) => Err(failure),
+        Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => Ok(refusal),
     }
 }
 

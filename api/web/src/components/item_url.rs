@@ -1,8 +1,7 @@
 //! Puts the name of a token, policy or provider into the path of its page.
 
 use tessera_api_http::call::Call;
-
-use super::form::url_encode;
+use tessera_core::text::percent::url_encode;
 
 /// Keeps a name apart from the pages `new` and `import`, and from the segments that browsers remove.
 const ESCAPE: char = '~';

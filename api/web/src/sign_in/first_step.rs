@@ -27,7 +27,7 @@ use tessera_texts::{msg, say};
 use super::finish::start_admin_session;
 use super::second_step;
 use super::view::PasswordStep;
-use crate::components::form::url_encode;
+use crate::components::url_encode;
 use crate::flow::{ADMIN_AUDIT_ACTION, Flow, OIDC_AUDIT_ACTION, PasswordProof, read_request};
 use crate::oidc::view::SignInView;
 use crate::selfservice::application_exit::{leave, proceed};

@@ -8,7 +8,7 @@ use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decision::Refusal;
 
 use super::second_step;
-use crate::components::form::url_encode;
+use crate::components::url_encode;
 use crate::flow::{Flow, oidc_url, read_request, with_query};
 use crate::selfservice::{enroll, verify_token};
 

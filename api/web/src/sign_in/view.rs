@@ -5,8 +5,7 @@ use serde_json::json;
 use tessera_core::decide::login::passkey::PasskeyChallenge;
 use tessera_texts::{msg, say};
 
-use crate::components::form::dropdown;
-use crate::components::{Icon, field, hidden_input};
+use crate::components::{Icon, dropdown, field, hidden_input};
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::{HOME, PortalPage, Viewer, invitation_note};
 use crate::selfservice::second_factor::view::{FactorForm, passkey_errors};

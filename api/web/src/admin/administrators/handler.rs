@@ -27,9 +27,8 @@ use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, revision_input};
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::link_page::link_page;
-use crate::components::form::form_problem;
-use crate::components::group_picker::GroupPicker;
 use crate::components::role::holder_label;
+use crate::components::{GroupPicker, form_problem};
 use crate::layout::Section;
 
 const PAGE: &str = Tab::Administrators.url();

@@ -9,10 +9,8 @@ use tessera_core::policy::role::Role;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 use tessera_texts::{Label, Language, msg};
 
-use crate::components::field;
-use crate::components::form::{checkbox, dropdown, text};
-use crate::components::group_picker::GroupPicker;
 use crate::components::role::role_label;
+use crate::components::{GroupPicker, checkbox, dropdown, field, text};
 
 const ALL_REALMS: &str = "*";
 

@@ -6,10 +6,8 @@ use tessera_core::policy::role::Holder;
 use tessera_texts::{Language, msg, say};
 
 use super::PAGE;
-use crate::components::button;
-use crate::components::form::url_encode;
 use crate::components::role::role_label;
-use crate::components::status::StatusStyle;
+use crate::components::{StatusStyle, button, url_encode};
 
 pub(super) fn parameters(holder: &Holder) -> impl Iterator<Item = (&'static str, String)> {
     let RoleHolder { username, group, resolver, api_key } = holder.into();

@@ -9,9 +9,8 @@ use tessera_texts::{msg, say};
 use super::PAGE;
 use super::role_parts::{change_role_button, parameters, role_summary};
 use super::view::AdministratorsPage;
-use crate::components::form::{alert, cancel_button, url_encode};
 use crate::components::role::holder_label;
-use crate::components::{Icon, button, hidden_input};
+use crate::components::{Icon, alert, button, cancel_button, hidden_input, url_encode};
 
 impl AdministratorsPage<'_> {
     pub(super) fn role_of(&self, holder: &Holder) -> Option<&RoleEntry> {

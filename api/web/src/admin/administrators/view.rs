@@ -17,9 +17,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::resolvers::view::user_count;
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::row::entry_name;
-use crate::components::form::{alert, dialog_buttons, url_encode};
-use crate::components::status::StatusStyle;
-use crate::components::{Icon, button, field, hidden_input};
+use crate::components::{Icon, StatusStyle, alert, button, dialog_buttons, field, hidden_input, url_encode};
 use crate::layout::Section;
 
 const MAX_LISTED_USERS: usize = 10;

@@ -17,7 +17,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
 use crate::admin::settings::view::Tab;
-use crate::components::form::form_problem;
+use crate::components::form_problem;
 use crate::layout::Section;
 
 pub(crate) async fn keys(call: Call) -> Result<Reply, Failure> {

@@ -10,9 +10,10 @@ use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::settings::view::Tab;
-use crate::components::form::{alert, checkbox, dialog_buttons, dropdown, url_encode};
-use crate::components::status::StatusStyle;
-use crate::components::{Icon, Note, Tone, button, copyable_secret, field, hidden_input};
+use crate::components::{
+    Icon, Note, StatusStyle, Tone, alert, button, checkbox, copyable_secret, dialog_buttons, dropdown, field,
+    hidden_input, url_encode,
+};
 
 pub(super) const PAGE: &str = Tab::Keys.url();
 pub(super) const DAY: u64 = 86_400;

@@ -14,10 +14,7 @@ use tessera_texts::{Language, msg};
 use super::task_page;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::resolvers::handler::extract_refusal;
-use crate::components::form::problem_text;
-use crate::components::impact;
-use crate::components::{Form, button, hidden_input};
+use crate::components::{Form, button, extract_refusal, hidden_input, impact, problem_text};
 
 pub(super) struct Confirmation<'a> {
     pub(super) title: &'a str,

@@ -13,9 +13,7 @@ use super::labels::{kind_label, warning};
 use super::{LIST_URL, WRITE, oidc, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::Editor;
-use crate::components::form::url_encode;
-use crate::components::status::StatusStyle;
-use crate::components::{Icon, button, copyable_secret};
+use crate::components::{Icon, StatusStyle, button, copyable_secret, url_encode};
 
 const KEY_FILE: &str = "/etc/security/tessera.key";
 

@@ -7,9 +7,8 @@ use tessera_core::decide::system::applications::{
 use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, TokenType};
 use tessera_texts::{Language, msg, say};
 
-use crate::components::Icon;
-use crate::components::status::StatusStyle;
 use crate::components::token::type_label;
+use crate::components::{Icon, StatusStyle};
 
 pub(super) const fn kind_label(language: Language, kind: ApplicationKind) -> &'static str {
     match kind {

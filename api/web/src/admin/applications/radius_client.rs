@@ -19,8 +19,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Control::{Checkbox, Choice, Secret, Text};
 use crate::admin::forms::{Editor, Field, Group};
-use crate::components::form::{dialog_buttons, url_encode};
-use crate::components::hidden_input;
+use crate::components::{dialog_buttons, hidden_input, url_encode};
 
 /// Edits a client of an application, or adds one that follows LinOTP's rules.
 pub(super) async fn page(

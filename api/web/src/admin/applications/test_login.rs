@@ -6,7 +6,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::applications::run_test;
 use tessera_api_ops::audit::labels::reason_label;
-use tessera_api_ops::radius_clients::{self};
+use tessera_api_ops::radius_clients;
 use tessera_core::audit::detail::Detail;
 use tessera_core::configuration::application::Application;
 use tessera_core::record::FirstFactor;
@@ -15,10 +15,9 @@ use tessera_texts::{Language, msg, say};
 
 use super::{task_page, url};
 use crate::admin::context::AdminContext;
-use crate::admin::resolvers::handler::extract_refusal;
-use crate::components::form::problem_text;
-use crate::components::form::{password_input, verbatim_input};
-use crate::components::{Form, Tone, button, field, hidden_input};
+use crate::components::{
+    Form, Tone, button, extract_refusal, field, hidden_input, password_input, problem_text, verbatim_input,
+};
 
 pub(super) async fn page(
     call: &mut Call,

@@ -10,13 +10,10 @@ use tessera_texts::{Language, msg, say};
 
 use super::login_filter;
 use crate::admin::context::AdminContext;
-use crate::components::audit_event::EventKind;
-use crate::components::audit_event::method_label;
-use crate::components::form::{dropdown, url_encode};
+use crate::components::audit_event::{EventKind, method_label};
 use crate::components::pager::Pager;
-use crate::components::status::StatusStyle;
 use crate::components::timestamp::{RelativeDay, format_absolute};
-use crate::components::{Icon, Timestamp};
+use crate::components::{Icon, StatusStyle, Timestamp, dropdown, url_encode};
 
 /// Entries further apart than this are never collapsed.
 const MAX_GAP_SECONDS: u64 = 600;

@@ -9,12 +9,11 @@ use tessera_core::message::template::Mail;
 use tessera_core::settings::branding::mail::{MailKind, MailPart, MailTemplate, TemplateError};
 use tessera_texts::{Label, Language, msg, say};
 
-use crate::admin::branding::setting_field::{SettingField, save};
+use super::setting_field::{SettingField, save};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::{field, hidden_input};
+use crate::components::{breadcrumbs, field, hidden_input};
 use crate::layout::Section;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {

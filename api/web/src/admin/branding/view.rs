@@ -10,8 +10,7 @@ use super::mail::{mail_name, mail_url};
 use super::setting_field::SettingField;
 use crate::admin::context::AdminContext;
 use crate::admin::settings::view::Tab;
-use crate::components::form::checkbox;
-use crate::components::{Icon, field, hidden_input};
+use crate::components::{Icon, checkbox, field, hidden_input};
 
 pub(super) struct BrandingPage<'a> {
     /// Name, accent colour and banner.

@@ -14,7 +14,7 @@ use tessera_texts::{msg, say};
 use super::PAGE;
 use super::handler::render_page;
 use crate::admin::flash::Flash;
-use crate::components::form::form_problem;
+use crate::components::form_problem;
 
 const COMPARE_TIMEOUT: Duration = Duration::from_secs(8);
 

@@ -16,8 +16,7 @@ use tessera_texts::{msg, say};
 use super::{PAGE, backup, integrity, joining, load, nodes, offers, quorum, warnings};
 use crate::admin::context::AdminContext;
 use crate::admin::health_cache::HealthCache;
-use crate::components::form::cancel_button;
-use crate::components::{Form, Icon, Tone, button, hidden_input};
+use crate::components::{Form, Icon, Tone, button, cancel_button, hidden_input};
 use crate::layout::{Notice, Section};
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {

@@ -12,8 +12,7 @@ use tessera_texts::{Language, msg, say, text};
 
 use super::offers;
 use crate::admin::context::AdminContext;
-use crate::components::Form;
-use crate::components::status::StatusStyle;
+use crate::components::{Form, StatusStyle};
 
 /// Audit log entries verified per batch.
 const BATCH_SIZE: usize = 20_000;

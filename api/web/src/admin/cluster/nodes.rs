@@ -8,8 +8,7 @@ use tessera_texts::{Label, Language, msg, say};
 
 use super::{offers, unreachable_voters};
 use crate::admin::context::AdminContext;
-use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, hidden_input};
+use crate::components::{Form, Icon, StatusStyle, hidden_input};
 
 /// A node is shown as in sync if it is fewer than this many log entries behind. Some lag is normal under load.
 const SYNC_LAG_THRESHOLD: u64 = 100;

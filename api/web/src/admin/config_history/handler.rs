@@ -11,9 +11,8 @@ use tessera_texts::msg;
 use super::view::{self, diff_title, rollback_title};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::resolvers::handler::extract_refusal;
 use crate::admin::settings::view::Tab;
-use crate::components::form::problem_text;
+use crate::components::{extract_refusal, problem_text};
 use crate::layout::Section;
 
 const PAGE_SIZE: usize = 30;

@@ -10,9 +10,9 @@ use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::settings::view::Tab;
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{cancel_button, hidden_input, text, url_encode};
-use crate::components::{Note, Tone, button, field, impact};
+use crate::components::{
+    Note, Tone, breadcrumbs, button, cancel_button, field, hidden_input, impact, text, url_encode,
+};
 
 const DIFF_URL: &str = "/manage/history/diff";
 const ROLLBACK_URL: &str = "/manage/history/rollback";

@@ -7,8 +7,7 @@ use tessera_texts::{Label, msg, say};
 
 use super::card::share_bar;
 use crate::admin::context::AdminContext;
-use crate::components::Icon;
-use crate::components::form::url_encode;
+use crate::components::{Icon, url_encode};
 use crate::layout::Section;
 
 pub(super) struct Checklist<'a> {

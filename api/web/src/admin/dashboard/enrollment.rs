@@ -11,10 +11,9 @@ use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note, key_figure, percent, ranking_item, share_bar};
 use crate::admin::user_list::view::status_label;
-use crate::components::form::url_encode;
 use crate::components::loaded::Loaded;
-use crate::components::status::StatusStyle;
 use crate::components::token::type_label;
+use crate::components::{StatusStyle, url_encode};
 
 pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Html {
     let realms = coverage.ready().map_or(&[][..], Vec::as_slice);

@@ -10,9 +10,8 @@ use crate::admin::doctor::view::severity_badge;
 use crate::admin::providers;
 use crate::admin::resolvers::view::resolver_url;
 use crate::admin::settings::view::Tab;
-use crate::components::Icon;
 use crate::components::loaded::{Loaded, pending_link};
-use crate::components::status::StatusStyle;
+use crate::components::{Icon, StatusStyle};
 use crate::layout::{Health, Section};
 
 const FINDINGS_MAX: usize = 4;

@@ -9,7 +9,7 @@ use tessera_core::decide::system::doctor::{AffectedObject, Finding};
 use super::view;
 use crate::admin::context::AdminContext;
 use crate::admin::settings::view::Tab;
-use crate::components::form::url_encode;
+use crate::components::url_encode;
 use crate::layout::Section;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {

@@ -5,8 +5,7 @@ use tessera_core::decide::system::doctor::Finding;
 use tessera_texts::{Language, msg, say};
 
 use crate::admin::settings::view::Tab;
-use crate::components::status::StatusStyle;
-use crate::components::{Note, Tone};
+use crate::components::{Note, StatusStyle, Tone};
 
 /// `url` returns where the affected object can be viewed.
 pub(super) fn page(

@@ -5,9 +5,8 @@ use tessera_api_http::reply::svg_uri;
 use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::form::alert;
 use crate::components::token::{code_list, passkey_errors};
-use crate::components::{Icon, authenticator, hidden_input};
+use crate::components::{Icon, alert, authenticator, hidden_input};
 
 pub(crate) fn pairing_page(ctx: &AdminContext, serial: &str, url: &str, back: &str) -> Html {
     let is_privacyidea = authenticator::is_privacyidea_link(url);

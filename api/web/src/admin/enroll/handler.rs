@@ -32,8 +32,8 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row::{full_name, user_url};
-use crate::components::form::{form_problem, problem_text};
 use crate::components::token::token_url;
+use crate::components::{form_problem, problem_text};
 use crate::layout::Section;
 
 /// Maximum number of unassigned tokens to suggest. Any other serial can be typed in.

@@ -6,9 +6,8 @@ use tessera_core::policy::catalogue::admin::init_action_name;
 use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::form::{alert, dropdown, text, url_encode};
 use crate::components::token::format_secret;
-use crate::components::{Icon, authenticator, field, hidden_input};
+use crate::components::{Icon, alert, authenticator, dropdown, field, hidden_input, text, url_encode};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum EnrollMethod {

@@ -4,8 +4,7 @@ use maud::{Html, html};
 use tessera_core::configuration::fields::FieldType;
 use tessera_texts::{Language, msg};
 
-use crate::components::form::checkbox;
-use crate::components::{Icon, hidden_input};
+use crate::components::{Icon, checkbox, hidden_input};
 
 /// The action that shows the form again with another row in its [`Control::List`].
 pub(crate) const ADD_ROW: &str = "add-row";

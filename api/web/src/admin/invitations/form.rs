@@ -15,8 +15,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::user_list::view::{
     filter_query, group_input, group_suggestions, list_url, resolver_warnings,
 };
-use crate::components::form::problem_text;
-use crate::components::{Note, Tone, button, field, hidden_input};
+use crate::components::{Note, Tone, button, field, hidden_input, problem_text};
 
 pub(super) const OFFERED_TYPES: [TokenType; 5] =
     [TokenType::Totp, TokenType::Fido2, TokenType::Push, TokenType::Qr, TokenType::Hmac];

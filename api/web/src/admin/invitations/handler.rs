@@ -18,9 +18,8 @@ use tessera_texts::{msg, text};
 use super::form::{InvitationForm, Method, OFFERED_TYPES};
 use super::view::{JobPage, job_list, job_url, title};
 use crate::admin::context::AdminContext;
-use crate::admin::resolvers::handler::extract_refusal;
 use crate::admin::user_list::handler::LISTING_TIMEOUT;
-use crate::components::form::problem_text;
+use crate::components::{extract_refusal, problem_text};
 use crate::layout::Section;
 
 fn may_invite(ctx: &AdminContext, realm: &RealmName, token_type: TokenType) -> bool {

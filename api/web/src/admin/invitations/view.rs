@@ -12,10 +12,8 @@ use tessera_texts::{Language, msg, say};
 use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::user_url;
 use crate::admin::user_list::view::list_url;
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::status::StatusStyle;
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Note, Tone, button};
+use crate::components::{Note, StatusStyle, Tone, breadcrumbs, button};
 use crate::layout::Section;
 
 const LISTED_FAILURES_MAX: usize = 100;

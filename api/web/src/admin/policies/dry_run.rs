@@ -15,8 +15,7 @@ use tessera_texts::{Label, Language, msg, say};
 use super::action_labels::{action_sentence, grant_phrase};
 use super::condition_labels::is_wildcard;
 use super::model::{FieldError, Policy};
-use crate::components::status::StatusStyle;
-use crate::components::{Icon, Tone};
+use crate::components::{Icon, StatusStyle, Tone};
 
 #[derive(Clone, Debug)]
 pub(crate) struct DryRun<'a> {

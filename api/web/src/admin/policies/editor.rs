@@ -4,8 +4,7 @@ use maud::{Html, html};
 use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::doctor::Finding;
-use tessera_core::decide::system::policy::LostRights;
-use tessera_core::decide::system::policy::PolicyField;
+use tessera_core::decide::system::policy::{LostRights, PolicyField};
 use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
 use tessera_texts::{Language, msg, say};
 
@@ -16,9 +15,10 @@ use super::dry_run::DryRun;
 use super::model::{FieldError, Policy};
 use super::view::{self, status_badge, url};
 use super::{NEW_POLICY_PATH, lost_rights};
-use crate::components::form::{alert, dropdown, text, url_encode};
-use crate::components::group_picker::GroupPicker;
-use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden_input, impact};
+use crate::components::{
+    GroupPicker, Icon, Note, Tone, alert, authenticator, button, dropdown, field, hidden_input, impact, text,
+    url_encode,
+};
 
 /// The menu option that reveals a free-text input.
 pub(crate) const OTHER_OPTION: &str = "…";

@@ -8,7 +8,7 @@ use tessera_texts::{Label, Language, msg};
 use super::NEW_POLICY_PATH;
 use super::action_labels::action_sentence;
 use super::model::Policy;
-use crate::components::form::url_encode;
+use crate::components::url_encode;
 
 /// Scope, actions, and optionally a policy name with a title. Without those, the actions provide
 /// the name and title.

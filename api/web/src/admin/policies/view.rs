@@ -7,16 +7,13 @@ use tessera_core::policy::Scope;
 use tessera_texts::{Language, msg, say};
 
 use super::action_labels::{self, action_sentence};
-use super::condition_labels;
 use super::lost_rights::{self, scope_label};
 use super::model::Policy;
-use super::{NEW_POLICY_PATH, templates};
+use super::{NEW_POLICY_PATH, condition_labels, templates};
 use crate::admin::tokens::view::search;
-use crate::components::form::cancel_button;
 use crate::components::item_url::item_url;
 use crate::components::role::role_label;
-use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Tone, hidden_input, impact};
+use crate::components::{Form, Icon, Note, StatusStyle, Tone, cancel_button, hidden_input, impact};
 
 pub(crate) const POLICIES_PATH: &str = "/manage/policies";
 pub(super) const IMPORT_PATH: &str = "/manage/policies/import";

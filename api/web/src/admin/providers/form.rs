@@ -14,10 +14,7 @@ use super::fields::{channel_label, class_label, classes, fields_of, has_timeout_
 use super::view::url;
 use crate::admin::context::AdminContext;
 use crate::admin::forms::{Control, Editor, Field, Group};
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{dialog_buttons, url_encode};
-use crate::components::status::StatusStyle;
-use crate::components::{Note, Tone, button, field};
+use crate::components::{Note, StatusStyle, Tone, breadcrumbs, button, dialog_buttons, field, url_encode};
 use crate::layout::Section;
 
 /// The displayed value of a setting. Never contains a password.

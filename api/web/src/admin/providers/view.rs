@@ -10,8 +10,7 @@ use tessera_texts::{Language, msg, say};
 use super::fields::{channel_label, class_label, fields_of, icon, purpose};
 use crate::admin::context::AdminContext;
 use crate::components::item_url::item_url;
-use crate::components::status::StatusStyle;
-use crate::components::{Icon, button};
+use crate::components::{Icon, StatusStyle, button};
 
 pub(crate) fn url(channel: Channel, name: &str) -> String {
     item_url(&format!("/manage/messages/{}", channel.name()), name)

@@ -17,10 +17,10 @@ use tessera_texts::text;
 use super::view::{PendingChange, RealmPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::resolvers::handler::{extract_refusal, set_realm};
+use crate::admin::resolvers::handler::set_realm;
 use crate::admin::resolvers::view::realm_url;
-use crate::components::form::problem_text;
 use crate::components::impact::is_unreviewed;
+use crate::components::{extract_refusal, problem_text};
 use crate::layout::Section;
 
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {

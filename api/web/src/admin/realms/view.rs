@@ -14,8 +14,9 @@ use crate::admin::resolvers::handler::other_resolvers;
 use crate::admin::resolvers::view::{
     ResolverType, breadcrumb_nav, reachability_badge, realm_url, resolver_url,
 };
-use crate::components::form::{cancel_button, dialog_buttons, dropdown, hidden_input, url_encode};
-use crate::components::{Icon, Note, Tone, button, impact};
+use crate::components::{
+    Icon, Note, Tone, button, cancel_button, dialog_buttons, dropdown, hidden_input, impact, url_encode,
+};
 
 /// A submitted change that waits for the administrator to confirm its impact.
 #[derive(Clone, Debug)]

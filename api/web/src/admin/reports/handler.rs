@@ -19,7 +19,7 @@ use tessera_texts::msg;
 use super::view::{EnrolledUsers, PAGE, RealmCounts, Reports, TrendSection};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::form::{form_problem, problem_text};
+use crate::components::{form_problem, problem_text};
 use crate::layout::Section;
 
 /// How long the page waits for the resolvers' user lists.

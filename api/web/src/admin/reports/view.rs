@@ -8,9 +8,10 @@ use tessera_core::user::RealmName;
 use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::form::{alert, dialog_buttons, dropdown, text, url_encode};
 use crate::components::timestamp::RelativeDay;
-use crate::components::{Icon, Note, Timestamp, Tone, button, field};
+use crate::components::{
+    Icon, Note, Timestamp, Tone, alert, button, dialog_buttons, dropdown, field, text, url_encode,
+};
 
 /// The dashboard's "Users with a token".
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

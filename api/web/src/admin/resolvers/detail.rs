@@ -6,9 +6,9 @@ use tessera_texts::{Language, msg, say};
 use super::view::{
     ResolverType, breadcrumb_nav, links, reachability_badge, realm_url, resolver_url, user_count,
 };
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{self, cancel_button, dialog_buttons, dropdown};
-use crate::components::{Form, Icon, button, field};
+use crate::components::{
+    Form, Icon, breadcrumbs, button, cancel_button, dialog_buttons, dropdown, field, url_encode,
+};
 use crate::layout::Section;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,7 +80,7 @@ impl ResolverPage<'_> {
 
     fn render_buttons(&self, language: Language) -> Html {
         let page_url = resolver_url(self.name);
-        let copy = format!("/manage/stores/new?from={}", form::url_encode(self.name));
+        let copy = format!("/manage/stores/new?from={}", url_encode(self.name));
         html! {
             @if self.kind != ResolverType::Imported { (button("", &copy, None, language.say(msg::common_duplicate))) }
             @if !self.migration_targets.is_empty() {

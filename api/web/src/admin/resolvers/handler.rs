@@ -7,7 +7,6 @@ use tessera_api_http::reply::Reply;
 use tessera_core::decide::users::realm::{GetRealms, SetRealm};
 use tessera_core::decide::users::resolver::ResolverView;
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
-use tessera_core::decision::Refusal;
 use tessera_core::user::{RealmName, ResolverSpec};
 use tessera_texts::text;
 
@@ -15,7 +14,7 @@ use super::fields;
 use super::view::{NewRealm, ResolverRow, ResolverType, ResolversPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::form::problem_text;
+use crate::components::{extract_refusal, problem_text};
 use crate::layout::Section;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
@@ -102,16 +101,6 @@ pub(crate) async fn set_realm(call: &Call, name: &RealmName, specs: &[&ResolverS
     let list = specs.iter().map(|spec| spec.as_str()).collect::<Vec<_>>().join(",");
     call.run_as_action("system/setRealm", SetRealm { realm: Some(name.to_string()), resolvers: Some(list) })
         .await
-}
-
-/// Extracts an error that a form can display. Permission and cluster errors are passed on to the error page.
-pub(crate) fn extract_refusal(failure: Failure) -> Result<Refusal, Failure> {
-    match failure {
-        Failure::Refused { refusal: Refusal::NotAllowed(_), .. }
-        | Failure::Status { .. }
-        | Failure::Run(_) => Err(failure),
-        Failure::Refused { refusal, .. } | Failure::Unaudited(refusal) => Ok(refusal),
-    }
 }
 
 /// Returns the names of all user resolvers except those in `excluded`.

@@ -9,8 +9,7 @@ use tessera_texts::{Language, msg, say};
 
 use super::view::resolver_url;
 use crate::admin::context::AdminContext;
-use crate::components::form::dialog_buttons;
-use crate::components::{Form, button, hidden_input};
+use crate::components::{Form, button, dialog_buttons, hidden_input};
 
 /// The number of names in one list. `tessera resolver replace --json` has all.
 const NAMES_MAX: usize = 500;

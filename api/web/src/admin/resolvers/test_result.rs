@@ -7,8 +7,7 @@ use tessera_texts::{Language, msg, say};
 
 use super::view::{ResolverType, user_count};
 use super::{error_advice, fields};
-use crate::components::form::{alert, dropdown, text};
-use crate::components::{Note, Tone, field};
+use crate::components::{Note, Tone, alert, dropdown, field, text};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SampleUser {

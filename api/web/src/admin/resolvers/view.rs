@@ -5,10 +5,10 @@ use tessera_core::decide::users::realm::RealmView;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, name_of};
 use tessera_texts::{Language, msg, say};
 
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{cancel_button, checkbox, text, url_encode};
-use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Tone, button, field};
+use crate::components::{
+    Form, Icon, Note, StatusStyle, Tone, breadcrumbs, button, cancel_button, checkbox, field, text,
+    url_encode,
+};
 use crate::layout::Section;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

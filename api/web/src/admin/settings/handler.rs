@@ -10,17 +10,14 @@ use tessera_core::decide::system::submission::Submission;
 use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
 use tessera_core::settings::masking::{Syntax, secrets};
-use tessera_core::settings::{Group, Input, form};
-use tessera_core::settings::{Spec, check, find, stored_key, stored_value};
+use tessera_core::settings::{Group, Input, Spec, check, find, form, stored_key, stored_value};
 use tessera_texts::msg;
 
 use super::undo::{SavedChange, UndoRecord};
 use super::view::{CustomSetting, Row, SettingsPage, Tab};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::Editor;
-use crate::components::Tone;
-use crate::components::form::problem_text;
-use crate::components::form::url_encode;
+use crate::components::{Tone, problem_text, url_encode};
 use crate::layout::{Notice, Section};
 
 const PAGE: &str = Tab::Settings.url();

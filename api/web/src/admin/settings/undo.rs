@@ -9,14 +9,13 @@ use percent_encoding::percent_decode_str;
 use tessera_api_http::call::Call;
 use tessera_core::configuration::Configuration;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
-use tessera_core::settings::form;
 use tessera_core::settings::organizations::organization_resolver;
-use tessera_core::settings::{check, stored_key};
+use tessera_core::settings::{check, form, stored_key};
 use tessera_texts::{Language, say};
 
 use super::view::{render_undo, saved_message};
 use crate::admin::context::AdminContext;
-use crate::components::form::url_encode;
+use crate::components::url_encode;
 
 const UNDO_WINDOW_SECONDS: u64 = 60;
 /// If the encoded changes are longer than this, the URL carries only their keys.

@@ -3,15 +3,15 @@
 use maud::{Html, html};
 use tessera_core::decide::system::doctor::settings::{public_url_path, unreadable};
 use tessera_core::decision::Refusal;
-use tessera_core::settings::{Group, Input, form};
-use tessera_core::settings::{Spec, ValueType, find, has_path, nearest_key, needs_plaintext};
+use tessera_core::settings::{
+    Group, Input, Spec, ValueType, find, form, has_path, nearest_key, needs_plaintext,
+};
 use tessera_core::time::time_zone::Zone;
 use tessera_texts::{Language, msg, say};
 
 use crate::admin::forms::{Control, Editor, Field};
 use crate::admin::tokens::view::search;
-use crate::components::form::url_encode;
-use crate::components::{Form, Note, Tone, hidden_input};
+use crate::components::{Form, Note, Tone, hidden_input, url_encode};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tab {

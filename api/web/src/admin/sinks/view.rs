@@ -8,9 +8,9 @@ use tessera_texts::{Language, msg, say};
 use super::table::table;
 use crate::admin::context::AdminContext;
 use crate::admin::forms::Editor;
-use crate::components::form::{dialog_buttons, url_encode};
-use crate::components::status::StatusStyle;
-use crate::components::{Icon, Note, Tone, button, copyable_secret, hidden_input};
+use crate::components::{
+    Icon, Note, StatusStyle, Tone, button, copyable_secret, dialog_buttons, hidden_input, url_encode,
+};
 use crate::layout::Section;
 
 pub(super) const PAGE: &str = Section::Sinks.url();

@@ -5,8 +5,7 @@ use tessera_core::import::notes::{ImportNotes, ImportWarning};
 use tessera_core::import::{ImportError, ImportProblem};
 use tessera_texts::{Language, msg, say};
 
-use crate::components::field;
-use crate::components::form::{dropdown, text};
+use crate::components::{dropdown, field, text};
 
 const MAX_LISTED_ERRORS: usize = 50;
 

@@ -12,9 +12,10 @@ use tessera_texts::{Label, Language, msg, say};
 
 use super::problems::{line_errors, notes, table_fields};
 use crate::admin::context::AdminContext;
-use crate::components::form::{alert, cancel_button, dropdown, text};
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Icon, Note, Tone, button, field, hidden_input};
+use crate::components::{
+    Icon, Note, Tone, alert, button, cancel_button, dropdown, field, hidden_input, text,
+};
 
 /// File formats, keyed by request parameter value.
 const FORMATS: [(&str, Label); 13] = [

@@ -9,10 +9,10 @@ use super::permissions::TokenPermissions;
 use super::row::{self, Owner};
 use crate::admin::context::AdminContext;
 use crate::components::audit_event::{self, RecentEvents};
-use crate::components::form::{alert, dialog_buttons, dropdown, url_encode};
-use crate::components::status::StatusStyle;
 use crate::components::token::{TokenTypeLabel, last_token_notice, state_label, token_url, undo_notice};
-use crate::components::{Icon, Tone, button, field, hidden_input};
+use crate::components::{
+    Icon, StatusStyle, Tone, alert, button, dialog_buttons, dropdown, field, hidden_input, url_encode,
+};
 
 pub(super) struct TokenDetail<'a> {
     pub(super) ctx: &'a AdminContext,

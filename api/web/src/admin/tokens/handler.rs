@@ -21,10 +21,10 @@ use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
-use crate::components::form::{problem_text, refusal_of, url_encode};
 use crate::components::item_url::item_name;
 use crate::components::pager::page_number;
 use crate::components::token::token_url;
+use crate::components::{problem_text, refusal_of, url_encode};
 use crate::layout::Section;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {

@@ -7,7 +7,7 @@ use tessera_core::time::validity_date::parse_validity;
 use tessera_core::user::{RealmName, UserEntry};
 use tessera_texts::{Language, msg, say};
 
-use crate::components::form::url_encode;
+use crate::components::url_encode;
 
 pub(crate) const OWNER_FIELDS: [&str; 2] = ["givenname", "surname"];
 

@@ -11,7 +11,7 @@ use super::search::Search;
 use crate::admin::context::AdminContext;
 use crate::components::pager::Pager;
 use crate::components::token::{TokenTypeLabel, state_badge, state_label, token_url};
-use crate::components::{Icon, button, form, hidden_input};
+use crate::components::{Icon, button, hidden_input, url_encode};
 
 pub(super) const ROWS_PER_PAGE: u64 = 15;
 const MAX_LISTED_USERS: usize = 5;
@@ -33,7 +33,7 @@ pub(crate) fn add_resolver_prompt(language: Language) -> Html {
 /// Returns the parameters that select a page of the list. Links to a token carry them, so that the list stays as it is.
 pub(super) fn list_query(query: &str, filter: Option<TokenState>, page: u64) -> String {
     let page = if page > 1 { format!("&page={page}") } else { String::new() };
-    format!("q={}&show={}{page}", form::url_encode(query), filter.map_or("", TokenState::name))
+    format!("q={}&show={}{page}", url_encode(query), filter.map_or("", TokenState::name))
 }
 
 impl TokensPage<'_> {

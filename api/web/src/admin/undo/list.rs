@@ -9,9 +9,7 @@ use tessera_core::user::Serial;
 use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{dropdown, text, url_encode};
-use crate::components::{Note, Tone, button, field};
+use crate::components::{Note, Tone, breadcrumbs, button, dropdown, field, text, url_encode};
 use crate::layout::Section;
 
 pub(super) fn title(language: Language) -> &'static str {

@@ -9,9 +9,7 @@ use tessera_texts::{Language, msg, say};
 
 use super::list::{describe, parameters, title, token_count};
 use crate::admin::context::AdminContext;
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::dialog_buttons;
-use crate::components::{Form, Note, Tone, button, hidden_input};
+use crate::components::{Form, Note, Tone, breadcrumbs, button, dialog_buttons, hidden_input};
 use crate::layout::Section;
 
 const LISTED_TOKENS_MAX: usize = 100;

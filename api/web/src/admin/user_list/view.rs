@@ -10,11 +10,9 @@ use tessera_texts::{Language, msg, say};
 use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::{full_name, user_url};
 use crate::admin::tokens::view::add_resolver_prompt;
-use crate::components::form::url_encode;
 use crate::components::pager::Pager;
-use crate::components::status::StatusStyle;
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Icon, Note, Tone, button};
+use crate::components::{Icon, Note, StatusStyle, Tone, button, url_encode};
 
 /// Limit on the suggestions for the group field. Any other group can still be typed.
 const SUGGESTED_GROUPS_MAX: usize = 500;

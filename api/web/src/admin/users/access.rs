@@ -15,9 +15,7 @@ use tessera_core::user::ApplicationName;
 use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::Tone;
-use crate::components::form::url_encode;
-use crate::components::status::StatusStyle;
+use crate::components::{StatusStyle, Tone, url_encode};
 
 #[derive(Clone, Debug)]
 enum Lookup<T> {

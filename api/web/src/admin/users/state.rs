@@ -10,9 +10,7 @@ use tessera_texts::{msg, say};
 
 use super::view::UserPage;
 use crate::admin::user_list::view::status_label;
-use crate::components::button;
-use crate::components::form::dialog_buttons;
-use crate::components::status::StatusStyle;
+use crate::components::{StatusStyle, button, dialog_buttons};
 
 impl UserPage<'_> {
     pub(super) fn state(&self) -> Html {

@@ -16,10 +16,8 @@ use crate::admin::policies::action_labels::action_sentence;
 use crate::admin::tokens::permissions::TokenPermissions;
 use crate::admin::tokens::row::user_url;
 use crate::components::audit_event::{self, RecentEvents};
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::{dialog_buttons, url_encode};
 use crate::components::token::{TokenTypeLabel, state_badge, token_url, undo_notice};
-use crate::components::{Icon, button, hidden_input};
+use crate::components::{Icon, breadcrumbs, button, dialog_buttons, hidden_input, url_encode};
 use crate::layout::Section;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -13,7 +13,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 
 use super::view::{self, ENROLLABLE_TYPES, EnrollForm};
-use crate::components::form::url_encode;
+use crate::components::url_encode;
 use crate::flow::{Flow, oidc_url, with_query};
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use crate::selfservice::form_error::FormError;

@@ -5,8 +5,7 @@ use tessera_api_http::call::Call;
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 use tessera_texts::msg;
 
-use crate::components::form::url_encode;
-use crate::components::{authenticator, field, hidden_input, token};
+use crate::components::{authenticator, field, hidden_input, token, url_encode};
 use crate::flow::{Flow, with_query};
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::Viewer;

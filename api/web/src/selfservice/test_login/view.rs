@@ -3,8 +3,7 @@
 use maud::html;
 use tessera_texts::msg;
 
-use crate::components::form::text;
-use crate::components::{Note, Tone, field, hidden_input};
+use crate::components::{Note, Tone, field, hidden_input, text};
 use crate::selfservice::layout::{PortalPage, Viewer};
 
 #[derive(Clone, Copy, Debug, Default)]

@@ -4,9 +4,8 @@ use maud::{Html, html};
 use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_texts::{Language, msg, say};
 
-use crate::components::form::url_encode;
 use crate::components::token::{TokenTypeLabel, state_badge};
-use crate::components::{Timestamp, field};
+use crate::components::{Timestamp, field, url_encode};
 use crate::flow::Flow;
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};

@@ -12,8 +12,7 @@ use tessera_core::policy::catalogue::selfservice::{DISABLE, RESYNC};
 use tessera_core::record::{SessionStage, TokenType};
 
 use super::view;
-use crate::components::Icon;
-use crate::components::form::url_encode;
+use crate::components::{Icon, url_encode};
 use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use crate::selfservice::form_error::FormError;
 use crate::selfservice::second_factor::handler::can_drift;

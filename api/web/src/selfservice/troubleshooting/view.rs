@@ -6,8 +6,7 @@ use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_core::record::TokenType;
 use tessera_texts::msg;
 
-use crate::components::form::url_encode;
-use crate::components::{Icon, field, hidden_input};
+use crate::components::{Icon, field, hidden_input, url_encode};
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 use crate::selfservice::token::view::TokenCard;

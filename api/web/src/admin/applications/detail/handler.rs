@@ -25,7 +25,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, page_with_confirmation};
 use crate::admin::user_list::handler::LISTING_TIMEOUT;
-use crate::components::group_picker::GroupPicker;
+use crate::components::GroupPicker;
 use crate::components::loaded::{load, loading_timeout};
 use crate::layout::Section;
 

@@ -17,10 +17,8 @@ use crate::admin::context::AdminContext;
 use crate::admin::policies;
 use crate::admin::tokens::row::user_url;
 use crate::components::audit_event::unread_note;
-use crate::components::breadcrumbs::breadcrumbs;
-use crate::components::form::url_encode;
 use crate::components::loaded::Loaded;
-use crate::components::{Icon, button};
+use crate::components::{Icon, breadcrumbs, button, url_encode};
 use crate::layout::Section;
 
 pub(super) struct DetailPage<'a> {

@@ -22,7 +22,7 @@ use crate::admin::applications::{records, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
-use crate::components::group_picker::GroupPicker;
+use crate::components::GroupPicker;
 use crate::components::impact::is_unreviewed;
 use crate::components::loaded::{load, loading_timeout};
 

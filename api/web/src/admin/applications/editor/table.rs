@@ -3,8 +3,7 @@
 use maud::html;
 use tessera_api_ops::applications::{claimed_groups_text, group_reference, replies_text};
 use tessera_core::configuration::Configuration;
-use tessera_core::configuration::application::can_carry;
-use tessera_core::configuration::application::is_second_factor;
+use tessera_core::configuration::application::{can_carry, is_second_factor};
 use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::record::{
     ApplicationKind, ApplicationV1, FirstFactor, OidcClientV1, OidcOptionsV1, TokenType,
@@ -14,9 +13,9 @@ use tessera_texts::{Language, msg};
 
 use crate::admin::applications::labels::{kind_label, warning};
 use crate::admin::applications::oidc;
-use crate::admin::forms::Control::{Checkboxes, Choice, Date, Lines, List, Text};
-use crate::admin::forms::{Control, Field, Group};
-use crate::components::group_picker::GroupPicker;
+use crate::admin::forms::Control::{self, Checkboxes, Choice, Date, Lines, List, Text};
+use crate::admin::forms::{Field, Group};
+use crate::components::GroupPicker;
 use crate::components::token::type_label;
 
 pub(crate) struct Table<'a> {

@@ -9,8 +9,7 @@ use super::table::Table;
 use crate::admin::applications::labels::warnings;
 use crate::admin::applications::{LIST_URL, url};
 use crate::admin::forms::Editor;
-use crate::components::form::cancel_button;
-use crate::components::{Note, Tone, button, hidden_input, impact};
+use crate::components::{Note, Tone, button, cancel_button, hidden_input, impact};
 use crate::layout::Section;
 
 pub(super) struct EditorPage<'a> {

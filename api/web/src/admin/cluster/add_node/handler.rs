@@ -11,7 +11,7 @@ use tessera_texts::{msg, say};
 use super::view::{self, NewNode};
 use crate::admin::cluster::joining;
 use crate::admin::context::AdminContext;
-use crate::components::form::problem_text;
+use crate::components::problem_text;
 use crate::layout::Section;
 
 /// Maximum length of a hostname (RFC 1035, 2.3.4).

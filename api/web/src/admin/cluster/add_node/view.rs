@@ -6,8 +6,7 @@ use tessera_texts::{Language, msg, say};
 
 use crate::admin::cluster::PAGE;
 use crate::admin::context::AdminContext;
-use crate::components::form::cancel_button;
-use crate::components::{Form, Note, Tone, button, field, hidden_input};
+use crate::components::{Form, Note, Tone, button, cancel_button, field, hidden_input};
 
 pub(super) fn host_form(
     ctx: &AdminContext,

@@ -13,7 +13,7 @@ use tessera_texts::{msg, say};
 use super::view::{ClusterKeysPage, RotationStep};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::form::form_problem;
+use crate::components::form_problem;
 use crate::layout::Section;
 
 /// `GET /manage/cluster/keys`.

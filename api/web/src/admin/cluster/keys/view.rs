@@ -7,8 +7,7 @@ use tessera_node::KeyStatus;
 use tessera_texts::{Language, msg, say};
 
 use crate::admin::cluster::PAGE;
-use crate::components::form::alert;
-use crate::components::{Form, Note, Tone, hidden_input};
+use crate::components::{Form, Note, Tone, alert, hidden_input};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum RotationStep {

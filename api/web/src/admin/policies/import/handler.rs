@@ -20,7 +20,7 @@ use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, revision_input};
 use crate::admin::policies::handler::{PolicySearch, page_with_flash};
 use crate::admin::policies::{self, convert};
-use crate::components::form::form_problem;
+use crate::components::form_problem;
 use crate::layout::Section;
 
 pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {

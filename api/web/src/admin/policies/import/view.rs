@@ -9,8 +9,7 @@ use crate::admin::policies::dry_run::policy_editors_note;
 use crate::admin::policies::lost_rights;
 use crate::admin::policies::model::Policy;
 use crate::admin::policies::view::{IMPORT_PATH, POLICIES_PATH};
-use crate::components::form::{alert, dialog_buttons};
-use crate::components::{Form, button, hidden_input, impact};
+use crate::components::{Form, alert, button, dialog_buttons, hidden_input, impact};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Change {

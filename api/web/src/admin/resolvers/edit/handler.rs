@@ -26,13 +26,12 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
 use crate::admin::resolvers::detail::{self, Dialog, ResolverPage};
-use crate::admin::resolvers::fields::FieldValues;
+use crate::admin::resolvers::fields::{self, FieldValues};
 use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm_reply};
-use crate::admin::resolvers::handler::extract_refusal;
 use crate::admin::resolvers::test_result::{SampleUser, TestResult, render_failure};
 use crate::admin::resolvers::view::{ResolverType, resolver_url, type_selection_page};
-use crate::admin::resolvers::{self, fields, realm_assignment, replacement, user_import};
-use crate::components::Tone;
+use crate::admin::resolvers::{self, realm_assignment, replacement, user_import};
+use crate::components::{Tone, extract_refusal};
 use crate::layout::{Notice, Section};
 
 struct EditPage {

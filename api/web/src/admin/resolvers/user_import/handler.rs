@@ -17,11 +17,11 @@ use super::view::{Import, ImportPreview};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm_reply};
-use crate::admin::resolvers::handler::extract_refusal;
 use crate::admin::resolvers::test_result::SampleUser;
 use crate::admin::resolvers::view::{ResolverType, resolver_url};
 use crate::admin::resolvers::{detail, realm_assignment};
 use crate::admin::token_import::problems::file_error;
+use crate::components::extract_refusal;
 
 const SAMPLE_SIZE: usize = 5;
 const PASSWD_FIELDS: usize = 7;

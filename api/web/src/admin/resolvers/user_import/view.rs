@@ -10,8 +10,7 @@ use tessera_texts::{Language, msg, say};
 use crate::admin::resolvers::test_result::{NameAndRealm, SampleUser, render_failure, table};
 use crate::admin::resolvers::view::user_count;
 use crate::admin::token_import::problems::table_fields;
-use crate::components::field;
-use crate::components::form::{checkbox, dropdown, hidden_input};
+use crate::components::{checkbox, dropdown, field, hidden_input};
 
 /// Maximum number of usernames listed per group.
 const MAX_LISTED: usize = 12;

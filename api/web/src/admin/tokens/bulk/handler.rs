@@ -21,7 +21,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::search::Search;
 use crate::admin::tokens::{actions, shown_owners};
-use crate::components::form::refusal_of;
+use crate::components::refusal_of;
 use crate::layout::Section;
 
 /// Number of concurrent changes. The cluster batches them into one log entry.

@@ -6,9 +6,8 @@ use tessera_core::named_enum;
 use tessera_texts::{Label, msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::form::dialog_buttons;
 use crate::components::token::{last_token_notice, undo_notice};
-use crate::components::{field, hidden_input};
+use crate::components::{dialog_buttons, field, hidden_input};
 
 /// Deleting this many tokens or more requires typing the count, to prevent accidents.
 pub(crate) const CONFIRM_COUNT_THRESHOLD: usize = 10;

@@ -21,9 +21,8 @@ use crate::admin::flash::Flash;
 use crate::admin::tokens::actions::invalid;
 use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::{row, shown_owners};
-use crate::components::Icon;
-use crate::components::form::form_problem;
 use crate::components::token::TokenTypeLabel;
+use crate::components::{Icon, form_problem};
 use crate::layout::Section;
 
 const ACTION: &str = "admin/losttoken";

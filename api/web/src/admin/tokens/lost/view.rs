@@ -4,18 +4,18 @@ use std::num::NonZeroU32;
 
 use maud::{Html, html};
 use tessera_api_http::params::Params;
-use tessera_core::decide::tokens::losttoken::Replacement;
-use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
+use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS, Replacement};
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_texts::{msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::tokens::row;
-use crate::components::form::{alert, dialog_buttons, dropdown};
 use crate::components::timestamp::format_absolute;
 use crate::components::token::{TokenTypeLabel, state_badge};
-use crate::components::{Note, Tone, button, copyable_secret, field, hidden_input};
+use crate::components::{
+    Note, Tone, alert, button, copyable_secret, dialog_buttons, dropdown, field, hidden_input,
+};
 
 pub(super) struct LostForm<'a> {
     pub(super) ctx: &'a AdminContext,
