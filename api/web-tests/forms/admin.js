@@ -216,11 +216,11 @@ export function adminForms(cluster, fixtures) {
       source: "admin/policies/view.rs", given: addPolicy, at: (id) => `policies/${id}`, via: ["Disable"], press: "Undo", says: "enabled", holds: isPolicyOn,
     },
     "preview a policy file": {
-      source: "admin/policies/import/view.rs", at: () => "policies/import", press: "Preview changes", says: "1 new", storesNothing: true,
+      source: "admin/policies/import.rs", at: () => "policies/import", press: "Preview changes", says: "1 new", storesNothing: true,
       fields: (id) => ({ file: file(`[${id}]\nscope = authentication\naction = passthru\nrealm = ${REALM}\nuser = ${id}\n`) }), invalid: { file: file("nonsense") },
     },
     "import policies": {
-      source: "admin/policies/import/view.rs", at: () => "policies/import", via: ["Preview changes"], press: /^Import 1/, says: "1 policy imported", holds: policy,
+      source: "admin/policies/import.rs", at: () => "policies/import", via: ["Preview changes"], press: /^Import 1/, says: "1 policy imported", holds: policy,
       prepare: (page, id) => page.locator("[name=file]").setInputFiles(file(`[${id}]\nscope = authentication\naction = passthru\nrealm = ${REALM}\nuser = ${id}\n`)),
       meanwhile: (id) => addPolicy(id, "otppin=1"),
     },

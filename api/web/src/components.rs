@@ -22,7 +22,7 @@ pub(crate) use tessera_core::text::percent::url_encode;
 pub(crate) use self::breadcrumbs::breadcrumbs;
 pub(crate) use self::form::{
     Form, alert, button, cancel_button, checkbox, dialog_buttons, dropdown, extract_refusal, field,
-    form_problem, hidden_input, password_input, problem_text, refusal_of, text, verbatim_input,
+    form_problem, hidden_input, password_input, problem_text, refusal_of, text, user_realms, verbatim_input,
 };
 pub(crate) use self::group_picker::GroupPicker;
 pub(crate) use self::icon::Icon;

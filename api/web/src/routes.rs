@@ -136,7 +136,7 @@ fn add_cluster_and_policy_routes(table: RouteTable) -> RouteTable {
         .add_page("/manage/cluster/keys/rotate", Post, requires_action(&cluster::KEYS), keys::handler::rotate)
         .add_page("/manage/policies", Get, requires_action(&access::READ), admin::policies::handler::list)
         .add_admin_page("/manage/policies/new", Any, admin::policies::handler::new)
-        .add_admin_page("/manage/policies/import", Any, admin::policies::import::handler::import)
+        .add_admin_page("/manage/policies/import", Any, admin::policies::import::page)
         .add_admin_page("/manage/policies/{name}", Any, admin::policies::handler::detail_page)
 }
 

@@ -3,7 +3,10 @@
 use maud::{Html, ToHtml, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
+use tessera_core::configuration::Configuration;
 use tessera_core::decision::Refusal;
+use tessera_core::resolver::resolver_name::ADMIN_REALM;
+use tessera_core::user::RealmName;
 use tessera_texts::{Language, msg, say};
 
 use super::Icon;
@@ -133,4 +136,9 @@ pub(crate) fn verbatim_input(name: &str, value: &str) -> Html {
 /// Renders a password input that browsers will not autofill with the administrator's password.
 pub(crate) fn password_input(name: &str) -> Html {
     html! { input.input type="password" name=(name) id=(name) autocomplete="new-password"; }
+}
+
+/// Returns the realms that a form offers: all but that of the administrators.
+pub(crate) fn user_realms(configuration: &Configuration) -> impl Iterator<Item = &str> {
+    configuration.realms.keys().map(RealmName::as_str).filter(|realm| *realm != ADMIN_REALM)
 }

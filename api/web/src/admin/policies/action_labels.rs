@@ -5,22 +5,8 @@ use tessera_texts::{Label, Language, msg, say};
 /// The accepted spellings of one action value, and the label shown for it.
 type ValueLabel = (&'static [&'static str], Label);
 
-/// A sentence template, with `___` as the placeholder for the value.
-struct Phrase {
-    scope: &'static str,
-    action: &'static str,
-    text: Label,
-    values: &'static [ValueLabel],
-}
-
-const fn phrase(
-    scope: &'static str,
-    action: &'static str,
-    text: Label,
-    values: &'static [ValueLabel],
-) -> Phrase {
-    Phrase { scope, action, text, values }
-}
+/// Scope, action, a sentence template with `___` as the placeholder for the value, and the labels of its values.
+type Phrase = (&'static str, &'static str, Label, &'static [ValueLabel]);
 
 const AUTHENTICATION: &str = "authentication";
 const AUTHORIZATION: &str = "authorization";
@@ -46,37 +32,37 @@ const AUTHORIZE_LABELS: &[ValueLabel] =
 const PERMISSION_LABELS: &[ValueLabel] = &[(ON, msg::action_may), (OFF, msg::action_may_not)];
 
 const PHRASES: &[Phrase] = &[
-    phrase(AUTHENTICATION, "otppin", msg::action_users_enter, PIN_MODE_LABELS),
-    phrase(AUTHENTICATION, "passthru", msg::action_users_without_token_with, CAN_LOG_IN_LABELS),
-    phrase(AUTHENTICATION, "passOnNoToken", msg::action_users_without_token_with_any, CAN_LOG_IN_LABELS),
-    phrase(AUTHENTICATION, "challenge_response", msg::action_challenge_response_enabled_for, &[]),
-    phrase(AUTHENTICATION, "lock_ends", msg::action_locked_tokens_unlocked_after, &[]),
-    phrase(AUTHENTICATION, "smstext", msg::action_sms_text, &[]),
-    phrase(AUTHENTICATION, "autosms", msg::action_right_after_login_next, SENT_LABELS),
-    phrase(AUTHENTICATION, "sms_provider", msg::action_sms_messages_sent_via, &[]),
-    phrase(AUTHENTICATION, "emailtext", msg::action_email_text, &[]),
-    phrase(AUTHENTICATION, "emailsubject", msg::action_email_subject, &[]),
-    phrase(AUTHENTICATION, "email_provider", msg::action_emails_sent_via, &[]),
-    phrase(AUTHENTICATION, "forward_server", msg::action_logins_forwarded, &[]),
-    phrase(AUTHENTICATION, "forward_timeout", msg::action_forwarded_logins_wait_up, &[]),
-    phrase(AUTHORIZATION, "authorize", msg::action_they, AUTHORIZE_LABELS),
-    phrase(AUTHORIZATION, "tokentype", msg::action_they_log_in_with, &[]),
-    phrase(AUTHORIZATION, "setrealm", msg::action_they_looked_up_in, &[]),
-    phrase(AUTHORIZATION, "detail_on_success", msg::action_client_who_logged_in, DISCLOSURE_LABELS),
-    phrase(AUTHORIZATION, "detail_on_fail", msg::action_client_why_login_failed, DISCLOSURE_LABELS),
-    phrase(ENROLLMENT, "maxtoken", msg::action_each_user_can_up, &[]),
-    phrase(ENROLLMENT, "tokencount", msg::action_realm_can_up_active, &[]),
-    phrase(ENROLLMENT, "otp_pin_random", msg::action_new_tokens_get_random, &[]),
-    phrase(ENROLLMENT, "tokenlabel", msg::action_token_label_in_app, &[]),
-    phrase(ENROLLMENT, "tokenissuer", msg::action_issuer_shown_in_app, &[]),
-    phrase(ENROLLMENT, "autoassignment", msg::action_user_without_token_who, ASSIGNMENT_LABELS),
-    phrase(SELFSERVICE, "otp_pin_minlength", msg::action_pins_must_at_least, &[]),
-    phrase(SELFSERVICE, "otp_pin_maxlength", msg::action_pins_can_at_most, &[]),
-    phrase(SELFSERVICE, "otp_pin_contents", msg::action_pins_must_contain, &[]),
-    phrase(SELFSERVICE, "fresh_factor", msg::action_changes_require_second_factor, &[]),
-    phrase(SELFSERVICE, "helpdesk_text", msg::action_help_desk_contact, &[]),
-    phrase(ENROLLMENT, "fido2_rp_id", msg::action_passkeys_registered_for, &[]),
-    phrase(SELFSERVICE, "footer_text", msg::action_page_footer, &[]),
+    (AUTHENTICATION, "otppin", msg::action_users_enter, PIN_MODE_LABELS),
+    (AUTHENTICATION, "passthru", msg::action_users_without_token_with, CAN_LOG_IN_LABELS),
+    (AUTHENTICATION, "passOnNoToken", msg::action_users_without_token_with_any, CAN_LOG_IN_LABELS),
+    (AUTHENTICATION, "challenge_response", msg::action_challenge_response_enabled_for, &[]),
+    (AUTHENTICATION, "lock_ends", msg::action_locked_tokens_unlocked_after, &[]),
+    (AUTHENTICATION, "smstext", msg::action_sms_text, &[]),
+    (AUTHENTICATION, "autosms", msg::action_right_after_login_next, SENT_LABELS),
+    (AUTHENTICATION, "sms_provider", msg::action_sms_messages_sent_via, &[]),
+    (AUTHENTICATION, "emailtext", msg::action_email_text, &[]),
+    (AUTHENTICATION, "emailsubject", msg::action_email_subject, &[]),
+    (AUTHENTICATION, "email_provider", msg::action_emails_sent_via, &[]),
+    (AUTHENTICATION, "forward_server", msg::action_logins_forwarded, &[]),
+    (AUTHENTICATION, "forward_timeout", msg::action_forwarded_logins_wait_up, &[]),
+    (AUTHORIZATION, "authorize", msg::action_they, AUTHORIZE_LABELS),
+    (AUTHORIZATION, "tokentype", msg::action_they_log_in_with, &[]),
+    (AUTHORIZATION, "setrealm", msg::action_they_looked_up_in, &[]),
+    (AUTHORIZATION, "detail_on_success", msg::action_client_who_logged_in, DISCLOSURE_LABELS),
+    (AUTHORIZATION, "detail_on_fail", msg::action_client_why_login_failed, DISCLOSURE_LABELS),
+    (ENROLLMENT, "maxtoken", msg::action_each_user_can_up, &[]),
+    (ENROLLMENT, "tokencount", msg::action_realm_can_up_active, &[]),
+    (ENROLLMENT, "otp_pin_random", msg::action_new_tokens_get_random, &[]),
+    (ENROLLMENT, "tokenlabel", msg::action_token_label_in_app, &[]),
+    (ENROLLMENT, "tokenissuer", msg::action_issuer_shown_in_app, &[]),
+    (ENROLLMENT, "autoassignment", msg::action_user_without_token_who, ASSIGNMENT_LABELS),
+    (SELFSERVICE, "otp_pin_minlength", msg::action_pins_must_at_least, &[]),
+    (SELFSERVICE, "otp_pin_maxlength", msg::action_pins_can_at_most, &[]),
+    (SELFSERVICE, "otp_pin_contents", msg::action_pins_must_contain, &[]),
+    (SELFSERVICE, "fresh_factor", msg::action_changes_require_second_factor, &[]),
+    (SELFSERVICE, "helpdesk_text", msg::action_help_desk_contact, &[]),
+    (ENROLLMENT, "fido2_rp_id", msg::action_passkeys_registered_for, &[]),
+    (SELFSERVICE, "footer_text", msg::action_page_footer, &[]),
 ];
 
 /// Scope, action and what it means when it is on, for switches that have no sentence template.
@@ -192,7 +178,7 @@ pub(crate) fn grant_phrase(
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sentence {
     pub(crate) before: String,
-    pub(crate) text_after: String,
+    pub(crate) after: String,
     /// Selectable values with their labels; empty for free text. The current value keeps its stored spelling.
     pub(crate) values: Vec<(String, &'static str)>,
 }
@@ -203,10 +189,9 @@ impl Sentence {
         let (text, values) = match permission_label(language, scope, action) {
             Some(right) => (say!(language, action_they_right, right), PERMISSION_LABELS),
             None => {
-                let phrase =
-                    PHRASES.iter().find(|phrase| (phrase.scope, phrase.action) == (scope, action))?;
-                let text = phrase.text;
-                (language.say(text).to_owned(), phrase.values)
+                let (.., text, values) =
+                    PHRASES.iter().find(|(of, name, ..)| (*of, *name) == (scope, action))?;
+                (language.say(*text).to_owned(), *values)
             }
         };
         let (before, after) = text.split_once("___")?;
@@ -214,14 +199,13 @@ impl Sentence {
             let stored = aliases.iter().find(|value| **value == current).or(aliases.first());
             (stored.copied().unwrap_or_default().to_owned(), language.say(*text))
         };
-        let (before, after) = (capitalize(before), after.to_owned());
-        Some(Self { before, text_after: after, values: values.iter().map(value).collect() })
+        let values = values.iter().map(value).collect();
+        Some(Self { before: capitalize(before), after: after.to_owned(), values })
     }
 }
 
 pub(crate) fn action_sentence(language: Language, scope: &str, action: &str, value: &str) -> String {
-    let Some(Sentence { before, text_after: after, values }) =
-        Sentence::for_action(language, scope, action, value)
+    let Some(Sentence { before, after, values }) = Sentence::for_action(language, scope, action, value)
     else {
         let switch = SWITCHES.iter().find(|(of, name, _)| (*of, *name) == (scope, action));
         let label = switch.map_or(action, |(.., text)| language.say(*text));
@@ -268,8 +252,8 @@ mod tests {
 
     #[test]
     fn every_phrase_has_one_placeholder() {
-        for phrase in PHRASES {
-            for text in Language::ALL.map(|language| language.say(phrase.text)) {
+        for (.., phrase, _) in PHRASES {
+            for text in Language::ALL.map(|language| language.say(*phrase)) {
                 assert_eq!(text.matches("___").count(), 1, "{text}");
             }
         }

@@ -1,9 +1,9 @@
 //! Scope-specific wording for a policy's user, realm, client and time conditions.
 
+use tessera_core::policy::Policy;
 use tessera_core::policy::condition::user_list::with_group_names;
 use tessera_texts::{Language, msg, say};
 
-use super::model::Policy;
 use crate::components::role::holder_label;
 
 /// The sentence fragments displayed around the condition inputs. `None` means that the scope ignores the condition.
@@ -12,7 +12,7 @@ pub(crate) struct ConditionLabels {
     pub(crate) user: &'static str,
     pub(crate) realm: Option<&'static str>,
     pub(crate) client: Option<&'static str>,
-    pub(crate) time: &'static str,
+
     pub(crate) end: &'static str,
     pub(crate) user_placeholder: &'static str,
     pub(crate) client_placeholder: &'static str,
@@ -50,7 +50,7 @@ pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabe
         user: prefix,
         realm: (!is_global).then_some(realm),
         client: (scope != "admin").then_some(logs_in),
-        time: " ",
+
         end,
         user_placeholder: match scope {
             "admin" => say(msg::policy_any_administrator),
@@ -80,8 +80,9 @@ pub(crate) fn is_wildcard(text: &str) -> bool {
     text.contains('*') && text.chars().all(|c| matches!(c, '*' | ' ' | ';'))
 }
 
-pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
-    let Policy { scope, user, realm, client, time, .. } = policy;
+pub(crate) fn conditions_summary(language: Language, policy: &Policy) -> String {
+    let PolicyFields { scope, user, realm, client, time, .. } = &policy.fields;
+    let (scope, time) = (&**scope, &**time);
     let is_for_admins = is_admin_scope(scope);
     let mut text = match (is_wildcard(user), is_for_admins) {
         (true, false) => language.say(msg::policy_all_users).to_owned(),
@@ -103,7 +104,7 @@ pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
         text.push_str(&say!(language, policy_from_client, client));
     }
     if !is_wildcard(time) {
-        let preset = time_window_presets(language).into_iter().find(|(stored, _)| stored == time);
+        let preset = time_window_presets(language).into_iter().find(|(stored, _)| *stored == time);
         text.push_str(", ");
         text.push_str(preset.map_or(language.say(msg::policy_at_certain_times), |(_, name)| name));
     }
@@ -116,13 +117,12 @@ mod tests {
 
     #[test]
     fn summarizes_conditions() {
-        let policy = |scope: &str, user: &str, realm: &str, client: &str, time: &str| Policy {
-            scope: scope.to_owned(),
-            user: user.to_owned(),
-            realm: realm.to_owned(),
-            client: client.to_owned(),
-            time: time.to_owned(),
-            ..Policy::default()
+        let policy = |scope: &str, user: &str, realm: &str, client: &str, time: &str| {
+            let mut policy = Policy::compile("p".into(), std::sync::Arc::default());
+            let [scope, user, realm, client, time] = [scope, user, realm, client, time].map(Box::from);
+            policy.fields =
+                PolicyFields { active: true, action: "".into(), scope, user, realm, client, time };
+            policy
         };
         let any_time = "* * * * * *;";
         for (policy, english, german) in [
@@ -140,8 +140,8 @@ mod tests {
             ),
             (policy("audit", "", "*", "*", any_time), "no users", "keine Benutzer"),
         ] {
-            assert_eq!(summarize(Language::En, &policy), english);
-            assert_eq!(summarize(Language::De, &policy), german);
+            assert_eq!(conditions_summary(Language::En, &policy), english);
+            assert_eq!(conditions_summary(Language::De, &policy), german);
         }
     }
 }

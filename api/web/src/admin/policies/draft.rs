@@ -9,8 +9,15 @@ use tessera_core::policy::import_export::export;
 use tessera_core::policy::value::ValueType;
 use tessera_core::policy::{Policy, PolicyFields, Scope};
 
-use super::editor::OTHER_OPTION;
-use super::model::FieldError;
+/// The menu option that reveals a free-text input.
+pub(crate) const OTHER_OPTION: &str = "…";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct FieldError {
+    /// The invalid policy field, or `None` if the error is in the dry run's client address.
+    pub(crate) field: Option<PolicyField>,
+    pub(crate) reason: String,
+}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Draft {
@@ -111,13 +118,12 @@ impl Draft {
             scope: Some(scope),
             ..SetPolicy::default()
         };
-        let has_new_action = params.has("add");
-        let original = text("seen");
+
         Self {
             policy,
-            original,
+            original: text("seen"),
             is_new: name.is_none(),
-            has_new_action,
+            has_new_action: params.has("add"),
             action_query: text("find"),
             user: text("try_user"),
             client,
@@ -200,9 +206,9 @@ fn initial_value(scope: Option<Scope>, key: &str) -> String {
     }
 }
 
-/// Parses an action list. Invalid input yields an empty list.
-pub(crate) fn actions_of(scope: Option<Scope>, text: &str) -> Vec<Entry> {
-    entries(scope, text).unwrap_or_default()
+/// Returns the policy's actions, or none if they are invalid.
+pub(crate) fn actions_of(policy: &Policy) -> Vec<Entry> {
+    entries(policy.scope, &policy.fields.action).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -14,40 +14,39 @@ use tessera_texts::{Label, Language, msg, say};
 
 use super::action_labels::{action_sentence, grant_phrase};
 use super::condition_labels::is_wildcard;
-use super::model::{FieldError, Policy};
+use super::draft::{Draft, actions_of};
 use crate::components::{Icon, StatusStyle, Tone};
 
-#[derive(Clone, Debug)]
 pub(crate) struct DryRun<'a> {
-    pub(crate) user: &'a str,
-    pub(crate) client: &'a str,
+    pub(crate) draft: &'a Draft,
     pub(crate) result: &'a PolicyPreview,
 }
 
 impl DryRun<'_> {
-    pub(crate) fn render(&self, language: Language, policy: &Policy, errors: &[FieldError]) -> Html {
-        let is_empty = policy.actions.is_empty();
+    pub(crate) fn render(&self, language: Language) -> Html {
+        let (policy, errors) = (&self.result.policy, &self.draft.errors);
+        let is_empty = actions_of(policy).is_empty();
         html! {
             @if !errors.is_empty() {
                 @if !is_empty || errors.iter().any(|error| error.field != Some(PolicyField::Actions)) {
                     ul.faults { @for error in errors { li.problem { (error_prefix(language, error.field.as_ref())) (error.reason) } } }
                 }
-            } @else if self.user.trim().is_empty() {
+            } @else if self.draft.user.trim().is_empty() {
                 p.soft { (language.say(msg::policy_enter_user_see_effective)) }
             } @else {
                 (self.user_note(language))
-                @for (index, effect) in self.result.effects.iter().enumerate() { (self.render_effect(language, policy, index, effect)) }
+                @for (index, effect) in self.result.effects.iter().enumerate() { (self.render_effect(language, index, effect)) }
                 @if !self.result.logins.is_empty() {
                     ul.why #logins { @for login in &self.result.logins { (self.render_login(language, login)) } }
                 }
             }
             @if let Some(writers) = &self.result.writers { (policy_editors_note(language, writers)) }
-            @if let Some(impact) = self.result.impact { (impact_note(language, impact, policy)) }
+            @if let Some(impact) = self.result.impact { (impact_note(language, impact, &policy.fields.realm)) }
         }
     }
 
     fn user_note(&self, language: Language) -> Html {
-        let user = self.user;
+        let user = &self.draft.user;
         let text = match self.result.user {
             UserResolution::Unknown(_) => say!(language, policy_user_not_found_in, user),
             UserResolution::Unavailable(..) => say!(language, policy_user_could_not_looked, user),
@@ -64,7 +63,7 @@ impl DryRun<'_> {
             Outcome::Rejected(_) => StatusStyle::Error,
             Outcome::Accepted(_) | Outcome::Forwarded | Outcome::Unknown(_) => StatusStyle::Off,
         };
-        let place = match (application, self.client.trim()) {
+        let place = match (application, self.draft.client.trim()) {
             (Some(name), _) => name.as_str(),
             (None, "") if self.result.logins.len() > 1 => language.say(msg::policy_linotps_rules),
             (None, client) => client,
@@ -78,7 +77,7 @@ impl DryRun<'_> {
                     (new) ". "
                     @if old != new { (language.say(msg::policy_currently)) (old) ". " }
                     @else if before != after { (language.say(msg::policy_accepted_methods_change)) }
-                    @if application.is_none() && self.client.trim().is_empty() && !is_wildcard(&self.result.policy.fields.client) {
+                    @if application.is_none() && self.draft.client.trim().is_empty() && !is_wildcard(&self.result.policy.fields.client) {
                         (language.say(msg::policy_other_addresses_may_differ))
                     }
                 }
@@ -86,30 +85,23 @@ impl DryRun<'_> {
         }
     }
 
-    fn render_effect(
-        &self,
-        language: Language,
-        policy: &Policy,
-        index: usize,
-        effect: &ActionEffect,
-    ) -> Html {
+    fn render_effect(&self, language: Language, index: usize, effect: &ActionEffect) -> Html {
         let ActionEffect { action, before, after, explanations } = effect;
         let text = |written| value(self.result.policy.scope, action, written);
         let (before, after) = (&before.as_ref().map(text), &after.as_ref().map(text));
-        let user = self.user.trim();
+        let (user, scope) = (self.draft.user.trim(), &self.result.policy.fields.scope);
         let say = |value: &Option<String>| {
             let is_on = value.as_deref().is_some_and(|value| value != "false");
-            match (grant_phrase(language, &policy.scope, action, is_on), value) {
+            match (grant_phrase(language, scope, action, is_on), value) {
                 (Some(right), _) => format!("{user} {right}"),
                 (None, Some(value)) => {
-                    let label = action_sentence(language, &policy.scope, action, value);
+                    let label = action_sentence(language, scope, action, value);
                     say!(language, policy_for_user_label, user, label)
                 }
                 (None, None) => say!(language, policy_no_policy_sets_action, action, user),
             }
         };
-        let reasons =
-            html! { ul.why { @for found in explanations { (self.reason(language, found, policy)) } } };
+        let reasons = html! { ul.why { @for found in explanations { (self.reason(language, found)) } } };
         html! {
             p.verdict {
                 @if after.as_deref().is_some_and(|value| value != "false") { (Icon::Check) } @else { (Icon::Cross) }
@@ -125,7 +117,7 @@ impl DryRun<'_> {
         }
     }
 
-    fn reason(&self, language: Language, explanation: &PolicyExplanation, draft: &Policy) -> Html {
+    fn reason(&self, language: Language, explanation: &PolicyExplanation) -> Html {
         let (policy, verdict) = (&explanation.policy, &explanation.applicability);
         let (style, state) = match verdict {
             Applicability::Applies => (StatusStyle::Healthy, language.say(msg::policy_applies)),
@@ -136,7 +128,7 @@ impl DryRun<'_> {
             | Applicability::Inactive => (StatusStyle::Off, language.say(msg::policy_skipped)),
         };
         let mut reason = self.explain(language, &policy.fields, verdict);
-        if policy.name.as_str() == draft.name {
+        if policy.name == self.result.policy.name {
             let draft_label = language.say(msg::policy_policy);
             reason =
                 if reason.is_empty() { draft_label.to_owned() } else { format!("{draft_label}: {reason}") };
@@ -148,7 +140,7 @@ impl DryRun<'_> {
 
     fn explain(&self, language: Language, fields: &PolicyFields, verdict: &Applicability) -> String {
         let PolicyFields { user, realm, client, time, .. } = fields;
-        let (user_name, from) = (self.user, self.client);
+        let (user_name, from) = (&self.draft.user, &self.draft.client);
         match verdict {
             Applicability::Applies => String::new(),
             Applicability::Inactive => language.say(msg::policy_disabled).to_owned(),
@@ -203,11 +195,11 @@ fn error_prefix(language: Language, field: Option<&PolicyField>) -> &'static str
     }
 }
 
-fn impact_note(language: Language, impact: PolicyImpact, policy: &Policy) -> Html {
+fn impact_note(language: Language, impact: PolicyImpact, realm: &str) -> Html {
     let users = say!(language, common_count_users, count = impact.owner_count);
-    let realm_phrase = match is_wildcard(&policy.realm) {
+    let realm_phrase = match is_wildcard(realm) {
         true => String::new(),
-        false => say!(language, policy_in_realm, realm = policy.realm),
+        false => say!(language, policy_in_realm, realm),
     };
     let title = match (impact.applies_to_all, impact.affects_tokenless_users) {
         (true, false) => {

@@ -10,22 +10,19 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::impact::{preview, unless_refused};
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::doctor::CheckConditions;
-use tessera_core::decide::system::policy::{
-    GetPolicy, LostRights, PolicyFieldError, PolicyUpdateOutcome, PreviewLostRights, UpdatePolicy,
-};
+use tessera_core::decide::system::policy::{GetPolicy, PolicyUpdateOutcome, PreviewLostRights, UpdatePolicy};
 use tessera_core::decision::Refusal;
+use tessera_core::policy::Policy;
 use tessera_core::policy::import_export::export;
-use tessera_core::policy::{Policy, PolicyFields, Scope};
-use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_texts::{msg, say, text};
 
-use super::draft::Draft;
-use super::dry_run::DryRun;
-use super::editor::{EditConflict, Editor};
-use super::model::{self, FieldError};
+use super::draft::{Draft, FieldError};
+use super::editor::{EditConflict, Editor, SaveError};
+use super::lost_rights;
 use super::templates::{self, template_picker};
-use super::view::{self, Policies, confirm_removal, read_only_view, render_undo, url};
-use super::{convert, lost_rights};
+use super::view::{
+    POLICIES_PATH, PolicyList, action_button, confirm_removal, differences, read_only_view, title, url,
+};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::impact::is_unreviewed;
@@ -33,21 +30,17 @@ use crate::components::item_url::item_name;
 use crate::components::{GroupPicker, Tone, problem_text};
 use crate::layout::{Notice, Section};
 
-pub(super) const WRITE: &str = "system/write";
-
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    let search = PolicySearch::run(&call, &ctx).await?;
-    if let ([only], false, false) =
-        (search.matching.as_slice(), search.query.is_empty(), call.page_request.is_fragment)
-    {
-        return Ok(see_other(&url(&only.name)));
+    let search = policy_list(&call, &ctx).await?;
+    if let Some(only) = search.only_match().filter(|_| !call.page_request.is_fragment) {
+        return Ok(see_other(&url(only.name.as_str())));
     }
-    let picker = match ctx.has_right(WRITE) {
+    let picker = match ctx.may_write() {
         true => template_picker(ctx.language, false),
         false => Html::default(),
     };
-    let content = search.index(view::POLICIES_PATH, "").render_main(ctx.language, &picker);
+    let content = search.render_main(ctx.language, &picker);
     Ok(page_with_flash(&call, &ctx, ctx.language.say(msg::common_policies), &content, None))
 }
 
@@ -57,8 +50,8 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         return submit(&call, Draft::from_form(&call.params, None)).await;
     }
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    ctx.require_permission(WRITE)?;
-    let search = PolicySearch::run(&call, &ctx).await?;
+    ctx.require_permission("system/write")?;
+    let search = policy_list(&call, &ctx).await?;
     let source = call.params.text("copy").and_then(|name| search.get(name));
     let draft = match (source, call.params.text("scope")) {
         (Some(policy), _) => Draft::copy(&policy.fields, &search.unused_name(policy.name.as_str())),
@@ -68,14 +61,8 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         }
         (None, None) => {
             let picker = template_picker(ctx.language, true);
-            let content = search.index(view::POLICIES_PATH, "").render_sidebar(ctx.language, &picker);
-            return Ok(page_with_flash(
-                &call,
-                &ctx,
-                ctx.language.say(msg::common_new_policy),
-                &content,
-                None,
-            ));
+            let content = search.render_sidebar(ctx.language, None, &picker);
+            return Ok(page_with_flash(&call, &ctx, ctx.say(msg::common_new_policy), &content, None));
         }
     };
     form(&call, &ctx, search, draft, SaveError::default()).await
@@ -97,26 +84,25 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         };
     }
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    let search = PolicySearch::run(&call, &ctx).await?;
+    let search = policy_list(&call, &ctx).await?;
     let policy = search.get(&name).ok_or_else(|| not_found(&name))?;
-    if ctx.has_right(WRITE) && call.params.text("ask") != Some("remove") {
+    if ctx.may_write() && call.params.text("ask") != Some("remove") {
         let draft = Draft::from_policy(policy);
         return form(&call, &ctx, search, draft, SaveError::default()).await;
     }
-    let description = convert::policy(policy);
-    let content = match ctx.has_right(WRITE) {
+
+    let content = match ctx.may_write() {
         true => {
             let request = PreviewLostRights { deleted: vec![name.clone()], ..PreviewLostRights::default() };
             let lost = call.run_as_action("system/previewLostRights", request).await?;
-            let version = export([policy]);
-            let removal = UpdatePolicy { name: name.clone(), expected: version.clone(), replacement: None };
+            let removal = UpdatePolicy { name: name.clone(), expected: export([policy]), replacement: None };
             let impact = unless_refused(&call, removal).await?;
-            confirm_removal(ctx.language, &description, &version, &ctx.csrf, &lost, impact.as_ref())
+            confirm_removal(&ctx, policy, &lost, impact.as_ref())
         }
-        false => read_only_view(ctx.language, &description),
+        false => read_only_view(ctx.language, policy),
     };
-    let content = search.index(&url(&name), &name).render_sidebar(ctx.language, &content);
-    Ok(page_with_flash(&call, &ctx, &description.title(ctx.language), &content, Some(policy)))
+    let content = search.render_sidebar(ctx.language, Some(&name), &content);
+    Ok(page_with_flash(&call, &ctx, &title(ctx.language, policy), &content, Some(policy)))
 }
 
 fn not_found(name: &str) -> Refusal {
@@ -131,39 +117,19 @@ async fn load_draft(call: &Call, name: &str) -> Result<Draft, Failure> {
 
 async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
     let expected = call.params.text("seen").unwrap_or_default().to_owned();
-    match call
-        .run_as_action(
-            "system/delPolicy",
-            UpdatePolicy { name: name.to_owned(), expected, replacement: None },
-        )
-        .await
-    {
-        Ok(PolicyUpdateOutcome::Done) => {
-            Ok(Flash::new("remove", name).redirect_to(call, view::POLICIES_PATH))
-        }
+    let request = UpdatePolicy { name: name.to_owned(), expected, replacement: None };
+    match call.run_as_action("system/delPolicy", request).await {
+        Ok(PolicyUpdateOutcome::Done) => Ok(Flash::new("remove", name).redirect_to(call, POLICIES_PATH)),
         Ok(PolicyUpdateOutcome::Conflict(Some(current))) => {
             let problem = say!(call.page_request.language, policy_policy_changed_so_not);
-            redisplay_form(
-                call,
-                Draft::from_policy(&current),
-                SaveError { problem: Some(problem), ..SaveError::default() },
-            )
-            .await
+            show_problem(call, Draft::from_policy(&current), problem).await
         }
-        Ok(PolicyUpdateOutcome::Conflict(None)) => Ok(see_other(view::POLICIES_PATH)),
+        Ok(PolicyUpdateOutcome::Conflict(None)) => Ok(see_other(POLICIES_PATH)),
         Err(failure @ Failure::Refused { .. }) => {
             show_refusal(call, load_draft(call, name).await?, failure).await
         }
         Err(other) => Err(other),
     }
-}
-
-#[derive(Default)]
-struct SaveError {
-    problem: Option<String>,
-    conflict: Option<EditConflict>,
-    lost_rights: LostRights,
-    impact: Option<Impact>,
 }
 
 async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
@@ -174,16 +140,11 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
         "save" | "impact" => {}
         _ => return redisplay_form(call, draft, SaveError::default()).await,
     }
-    let language = call.page_request.language;
+
     let dry_run = call.run_as_action("system/explainPolicy", draft.dry_run()).await?;
     if !dry_run.problems.is_empty() || !draft.errors.is_empty() {
-        let problem = language.say(msg::policy_policy_not_saved_fix);
-        return redisplay_form(
-            call,
-            draft,
-            SaveError { problem: Some(problem.to_owned()), ..SaveError::default() },
-        )
-        .await;
+        return show_problem(call, draft, say!(call.page_request.language, policy_policy_not_saved_fix))
+            .await;
     }
     let request = PreviewLostRights { saved: Some(draft.policy.clone()), ..PreviewLostRights::default() };
     let lost = call.run_as_action("system/previewLostRights", request).await?;
@@ -230,7 +191,7 @@ async fn show_conflict(
     current: Option<Arc<Policy>>,
     edited: &Policy,
 ) -> Result<Reply, Failure> {
-    let texts = current.as_ref().map(|current| convert::differences(&current.fields, &edited.fields));
+    let texts = current.as_ref().map(|current| differences(&current.fields, &edited.fields));
     let version = EditConflict { is_deleted: current.is_none(), differences: texts.unwrap_or_default() };
     draft.original = current.map_or_else(String::new, |current| export([current.as_ref()]));
     redisplay_form(call, draft, SaveError { conflict: Some(version), ..SaveError::default() }).await
@@ -238,33 +199,26 @@ async fn show_conflict(
 
 async fn show_refusal(call: &Call, draft: Draft, failure: Failure) -> Result<Reply, Failure> {
     let Failure::Refused { refusal, .. } = &failure else { return Err(failure) };
-    redisplay_form(
-        call,
-        draft,
-        SaveError {
-            problem: Some(problem_text(call.page_request.language, refusal)),
-            ..SaveError::default()
-        },
-    )
-    .await
+    show_problem(call, draft, problem_text(call.page_request.language, refusal)).await
+}
+
+async fn show_problem(call: &Call, draft: Draft, problem: String) -> Result<Reply, Failure> {
+    redisplay_form(call, draft, SaveError { problem: Some(problem), ..SaveError::default() }).await
 }
 
 async fn redisplay_form(call: &Call, draft: Draft, save_error: SaveError) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Policies).await?;
     // Live updates of the form do not need the policy list.
-    let search = if call.page_request.is_fragment {
-        PolicySearch::default()
-    } else {
-        PolicySearch::run(call, &ctx).await?
-    };
+    let search =
+        if call.page_request.is_fragment { PolicyList::default() } else { policy_list(call, &ctx).await? };
     form(call, &ctx, search, draft, save_error).await
 }
 
 async fn form(
     call: &Call,
     ctx: &AdminContext,
-    search: PolicySearch,
-    draft: Draft,
+    search: PolicyList,
+    mut draft: Draft,
     save_error: SaveError,
 ) -> Result<Reply, Failure> {
     let dry_run = call.run_as_action("system/explainPolicy", draft.dry_run()).await?;
@@ -274,58 +228,28 @@ async fn form(
     } else {
         Vec::new()
     };
-    let configuration = call.shared.node.configuration();
-    let realms = configuration.realms.keys().map(ToString::to_string);
-    let realms: Vec<String> = realms.filter(|realm| realm != ADMIN_REALM).collect();
-    let PolicyFields { scope, action, .. } = &dry_run.policy.fields;
-    let scope = Scope::named(scope);
-    let (actions, choices) = (convert::actions(scope, action), convert::available_actions(scope, action));
-    let error = |problem: &PolicyFieldError| FieldError {
+    let errors = dry_run.problems.iter().map(|problem| FieldError {
         field: Some(problem.field.clone()),
-        reason: call.page_request.language.localize(&problem.reason),
-    };
-    let errors: Vec<_> = dry_run.problems.iter().map(error).chain(draft.errors.iter().cloned()).collect();
-    let policy = convert::policy(&dry_run.policy);
-    let groups = GroupPicker::load(call, "").await;
+        reason: ctx.language.localize(&problem.reason),
+    });
+    draft.errors = errors.chain(draft.errors).collect();
+    let switch = call.params.text("action").filter(|action| matches!(*action, "on" | "off"));
     let editor = Editor {
-        policy: &policy,
-        raw_actions: action,
-        is_new: draft.is_new,
-        original_policy: &draft.original,
-        actions: &actions,
-        available_actions: &choices,
-        action_query: &draft.action_query,
-        groups: &groups,
-        radius_clients: &configuration.radius_clients,
-        realms: &realms,
-        warnings: &warnings,
-        scopes: &Scope::ALL.map(Scope::name),
-        errors: &errors,
-        problem: save_error.problem.as_deref(),
-        impact: save_error.impact.as_ref(),
-        pending_action: call
-            .params
-            .text("action")
-            .filter(|action| matches!(*action, "on" | "off"))
-            .unwrap_or("save"),
-        conflict: save_error.conflict.as_ref(),
-        lost_rights: &save_error.lost_rights,
-        dry_run: &DryRun { user: &draft.user, client: &draft.client, result: &dry_run },
-        added_index: draft.has_new_action.then(|| actions.len().saturating_sub(1)),
-        csrf: &ctx.csrf,
+        groups: GroupPicker::load(call, "").await,
+        ctx,
+        configuration: &call.shared.node.configuration(),
+        draft: &draft,
+        preview: &dry_run,
+        save_error: &save_error,
+        warnings,
+        pending_action: switch.unwrap_or("save"),
     };
-    let (current_url, open) = match draft.is_new {
-        true => (view::POLICIES_PATH.to_owned(), ""),
-        false => (url(&policy.name), policy.name.as_str()),
-    };
-    let content = search.index(&current_url, open).render_sidebar(ctx.language, &editor.render(ctx.language));
-    let title = if draft.is_new {
-        ctx.language.say(msg::common_new_policy).to_owned()
-    } else {
-        policy.title(ctx.language)
-    };
-    let is_stored = !draft.is_new && !has_valid_token(call);
-    Ok(page_with_flash(call, ctx, &title, &content, is_stored.then_some(&*dry_run.policy)))
+    let stored = (!draft.is_new).then_some(&*dry_run.policy);
+    let content =
+        search.render_sidebar(ctx.language, stored.map(|policy| policy.name.as_str()), &editor.render());
+    let title =
+        stored.map_or_else(|| say!(ctx.language, common_new_policy), |policy| title(ctx.language, policy));
+    Ok(page_with_flash(call, ctx, &title, &content, stored.filter(|_| !has_valid_token(call))))
 }
 
 pub(super) fn page_with_flash(
@@ -335,70 +259,25 @@ pub(super) fn page_with_flash(
     content: &Html,
     selected: Option<&Policy>,
 ) -> Reply {
-    let flash = match selected {
-        Some(policy) => policy_flash(call, ctx, policy),
-        None => list_page_flash_message(call, ctx).map(|text| (text, None)),
+    let Some(Flash { action, subject, count }) = Flash::read(call) else {
+        return ctx.page(title, content, None);
     };
-    let notice = flash.as_ref().map(|(text, undo)| Notice { tone: Tone::Success, text, undo: undo.clone() });
-    ctx.page(title, content, notice)
+    let (language, name) = (ctx.language, selected.map_or(subject, |policy| policy.name.as_str()));
+    let undo =
+        |action| selected.map(|policy| action_button(ctx, policy, "bare", action, msg::common_undo_label));
+    let (text, undo) = match (action, selected.map(|policy| policy.fields.active)) {
+        ("save", Some(_)) => (say!(language, policy_name_saved, name), None),
+        ("off", Some(false)) => (say!(language, policy_name_disabled, name), undo("on")),
+        ("on", Some(true)) => (say!(language, policy_name_enabled, name), undo("off")),
+        ("remove", None) => (say!(language, policy_name_deleted, name), None),
+        ("import", None) => (say!(language, policy_count_policies_imported, count), None),
+        _ => return ctx.page(title, content, None),
+    };
+    ctx.page(title, content, Some(Notice { tone: Tone::Success, text: &text, undo }))
 }
 
-fn policy_flash(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(String, Option<Html>)> {
-    let (language, name) = (ctx.language, policy.name.as_str());
-    let undo = |action| Some(render_undo(language, name, &export([policy]), action, &ctx.csrf));
-    match (Flash::read(call)?.action, policy.fields.active) {
-        ("save", _) => Some((say!(language, policy_name_saved, name), None)),
-        ("off", false) => Some((say!(language, policy_name_disabled, name), undo("on"))),
-        ("on", true) => Some((say!(language, policy_name_enabled, name), undo("off"))),
-        _ => None,
-    }
-}
-
-fn list_page_flash_message(call: &Call, ctx: &AdminContext) -> Option<String> {
-    let language = ctx.language;
-    let Flash { action, subject: name, count } = Flash::read(call)?;
-    match action {
-        "remove" => Some(say!(language, policy_name_deleted, name)),
-        "import" => Some(say!(language, policy_count_policies_imported, count)),
-        _ => None,
-    }
-}
-
-#[derive(Default)]
-pub(super) struct PolicySearch {
-    all: Vec<Arc<Policy>>,
-    matching: Vec<model::Policy>,
-    query: String,
-    may_write: bool,
-}
-
-impl PolicySearch {
-    pub(super) async fn run(call: &Call, ctx: &AdminContext) -> Result<Self, Failure> {
-        let all = call
-            .run_as_action("system/getPolicy", GetPolicy { include_inactive: true, ..GetPolicy::default() })
-            .await?;
-        let query = call.params.text("q").unwrap_or_default().trim().to_owned();
-        let description = all.iter().map(|policy| convert::policy(policy));
-        let matching = description.filter(|policy| policy.matches(ctx.language, &query)).collect();
-        Ok(Self { all, matching, query, may_write: ctx.has_right(WRITE) })
-    }
-
-    pub(super) fn get(&self, name: &str) -> Option<&Policy> {
-        self.all.iter().find(|policy| policy.name.as_str() == name).map(AsRef::as_ref)
-    }
-
-    /// Returns an unused policy name derived from `text`.
-    fn unused_name(&self, text: &str) -> String {
-        let is_name_char = |c: &char| c.is_ascii_alphanumeric() || *c == '_';
-        let base: String = text.chars().take_while(is_name_char).collect();
-        let base = if base.is_empty() { "policy".to_owned() } else { base };
-        let mut names =
-            std::iter::once(base.clone()).chain((2_u64..).map(|number| format!("{base}_{number}")));
-        names.find(|name| self.get(name).is_none()).unwrap_or(base)
-    }
-
-    pub(super) fn index<'a>(&'a self, current_url: &'a str, selected: &'a str) -> Policies<'a> {
-        let Self { matching, query, may_write, .. } = self;
-        Policies { list: matching, query, current_url, selected, may_write: *may_write }
-    }
+pub(super) async fn policy_list(call: &Call, ctx: &AdminContext) -> Result<PolicyList, Failure> {
+    let request = GetPolicy { include_inactive: true, ..GetPolicy::default() };
+    let all = call.run_as_action("system/getPolicy", request).await?;
+    Ok(PolicyList::new(ctx, all, call.params.text("q").unwrap_or_default().trim()))
 }

@@ -1,13 +1,13 @@
 //! Templates for new policies. Each one opens a prefilled editor.
 
 use maud::{Html, html};
-use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::definitions;
+use tessera_core::policy::{Policy, Scope};
 use tessera_texts::{Label, Language, msg};
 
 use super::NEW_POLICY_PATH;
 use super::action_labels::action_sentence;
-use super::model::Policy;
+use super::draft::actions_of;
 use crate::components::url_encode;
 
 /// Scope, actions, and optionally a policy name with a title. Without those, the actions provide
@@ -85,9 +85,10 @@ pub(super) fn policy_name<'a>(scope: &str, actions: &'a str) -> &'a str {
 
 /// Returns the title of the template whose name and actions a policy still has.
 pub(super) fn title(language: Language, policy: &Policy) -> Option<&'static str> {
-    let enabled = || policy.actions.iter().filter(|(_, value)| value != "false").map(|(key, _)| key.as_str());
-    let (_, (_, text)) = templates_in(&policy.scope).find(|(actions, (name, _))| {
-        policy.name.starts_with(name)
+    let entries = actions_of(policy);
+    let enabled = || entries.iter().filter(|entry| entry.value != "false").map(|entry| entry.key.as_str());
+    let (_, (_, text)) = templates_in(&policy.fields.scope).find(|(actions, (name, _))| {
+        policy.name.as_str().starts_with(name)
             && actions.split(", ").filter_map(|item| item.split('=').next()).eq(enabled())
     })?;
     Some(language.say(text))

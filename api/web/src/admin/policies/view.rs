@@ -1,19 +1,26 @@
 //! Renders the policy list and the read-only view of a policy.
 
+use std::sync::Arc;
+
 use maud::{Html, html};
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::policy::LostRights;
-use tessera_core::policy::Scope;
-use tessera_texts::{Language, msg, say};
+use tessera_core::policy::Policy;
+use tessera_core::policy::form::Entry;
+use tessera_core::policy::import_export::export;
+use tessera_texts::{Label, Language, msg, say};
 
-use super::action_labels::{self, action_sentence};
+use super::action_labels::{action_sentence, capitalize, permission_label};
+use super::condition_labels::{conditions_summary, is_admin_scope};
+use super::draft::actions_of;
 use super::lost_rights::{self, scope_label};
-use super::model::Policy;
-use super::{NEW_POLICY_PATH, condition_labels, templates};
+use super::{NEW_POLICY_PATH, templates};
+use crate::admin::context::AdminContext;
+use crate::admin::forms::switch_value;
 use crate::admin::tokens::view::search;
 use crate::components::item_url::item_url;
 use crate::components::role::role_label;
-use crate::components::{Form, Icon, Note, StatusStyle, Tone, cancel_button, hidden_input, impact};
+use crate::components::{Icon, Note, StatusStyle, Tone, cancel_button, hidden_input, impact};
 
 pub(crate) const POLICIES_PATH: &str = "/manage/policies";
 pub(super) const IMPORT_PATH: &str = "/manage/policies/import";
@@ -22,50 +29,26 @@ const EXPORT_URL: &str = "/system/getPolicy/policy.cfg?export=true&display_inact
 /// Maximum number of policies listed. The rest can be found by searching.
 const MAX_LISTED: usize = 250;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Topic {
-    Login,
-    Tokens,
-    Administrators,
-    Selfservice,
-    Others,
-    Roles,
-    Off,
-}
+/// The headings of the list, in order.
+const TOPICS: [Label; 7] = [
+    msg::common_authentication,
+    msg::common_tokens,
+    msg::common_administrators,
+    msg::common_self_service,
+    msg::policy_other,
+    msg::common_roles,
+    msg::common_disabled,
+];
 
-impl Topic {
-    const ALL: [Self; 7] = [
-        Self::Login,
-        Self::Tokens,
-        Self::Administrators,
-        Self::Selfservice,
-        Self::Others,
-        Self::Roles,
-        Self::Off,
-    ];
-
-    fn for_policy(policy: &Policy) -> Self {
-        match policy.scope.as_str() {
-            _ if !policy.active => Self::Off,
-            _ if policy.role.is_some() => Self::Roles,
-            "authentication" | "authorization" => Self::Login,
-            "enrollment" | "gettoken" | "notification" => Self::Tokens,
-            "selfservice" => Self::Selfservice,
-            scope if condition_labels::is_admin_scope(scope) => Self::Administrators,
-            _ => Self::Others,
-        }
-    }
-
-    const fn name(self, language: Language) -> &'static str {
-        match self {
-            Self::Login => language.say(msg::common_authentication),
-            Self::Tokens => language.say(msg::common_tokens),
-            Self::Administrators => language.say(msg::common_administrators),
-            Self::Selfservice => language.say(msg::common_self_service),
-            Self::Others => language.say(msg::policy_other),
-            Self::Roles => language.say(msg::common_roles),
-            Self::Off => language.say(msg::common_disabled),
-        }
+fn topic_of(policy: &Policy) -> Label {
+    match &*policy.fields.scope {
+        _ if !policy.fields.active => msg::common_disabled,
+        _ if policy.role.is_some() => msg::common_roles,
+        "authentication" | "authorization" => msg::common_authentication,
+        "enrollment" | "gettoken" | "notification" => msg::common_tokens,
+        "selfservice" => msg::common_self_service,
+        scope if is_admin_scope(scope) => msg::common_administrators,
+        _ => msg::policy_other,
     }
 }
 
@@ -73,92 +56,106 @@ pub(crate) fn url(name: &str) -> String {
     item_url(POLICIES_PATH, name)
 }
 
-impl Policy {
-    pub(crate) fn title(&self, language: Language) -> String {
-        if let Some((assignment, scope)) = self.role.as_ref().zip(Scope::named(&self.scope)) {
-            return format!("{}: {}", role_label(language, assignment.role), scope_label(language, scope));
-        }
-        if let Some(title) = templates::title(language, self) {
-            return title.to_owned();
-        }
-        let Some(((action, value), others)) = self.actions.split_first() else { return self.name.clone() };
-        let rights: Vec<String> = self
-            .actions
-            .iter()
-            .filter_map(|(name, _)| action_labels::permission_label(language, &self.scope, name))
-            .collect();
-        if rights.len() == self.actions.len() {
-            let visible = rights.iter().take(2).cloned().collect::<Vec<_>>().join(", ");
-            let remaining = rights.len().saturating_sub(2);
-            return match remaining {
-                0 => action_labels::capitalize(&visible),
-                1 => action_labels::capitalize(&rights.join(", ")),
-                _ => say!(
-                    language,
-                    policy_visible_and_remaining_more,
-                    visible = action_labels::capitalize(&visible),
-                    remaining
-                ),
-            };
-        }
-        let first = action_sentence(language, &self.scope, action, value);
-        match others {
-            [] => first,
-            [(action, value)] => {
-                format!("{first}. {}", action_sentence(language, &self.scope, action, value))
-            }
-            _ => {
-                say!(language, policy_first_and_count_more, first, count = others.len())
-            }
-        }
+pub(crate) fn title(language: Language, policy: &Policy) -> String {
+    if let Some((assignment, scope)) = policy.role.as_ref().zip(policy.scope) {
+        return format!("{}: {}", role_label(language, assignment.role), scope_label(language, scope));
     }
-
-    pub(crate) fn conditions_summary(&self, language: Language) -> String {
-        condition_labels::summarize(language, self)
+    if let Some(title) = templates::title(language, policy) {
+        return title.to_owned();
     }
-
-    /// Returns true if every word of `query` occurs in the displayed or stored text.
-    pub(crate) fn matches(&self, language: Language, query: &str) -> bool {
-        let actions = self.actions.iter().flat_map(|(name, value)| {
-            [name.clone(), value.clone(), action_sentence(language, &self.scope, name, value)]
-        });
-        let texts = [&self.name, &self.scope, &self.user, &self.realm, &self.client].map(Clone::clone);
-        let text = actions
-            .chain(texts)
-            .chain([self.conditions_summary(language), self.title(language)])
-            .collect::<Vec<_>>()
-            .join(" ")
-            .to_lowercase();
-        query.to_lowercase().split_whitespace().all(|word| text.contains(word))
+    let (scope, actions) = (&policy.fields.scope, actions_of(policy));
+    let rights: Option<Vec<_>> =
+        actions.iter().map(|entry| permission_label(language, scope, &entry.key)).collect();
+    match (rights.as_deref(), sentences(language, policy).as_slice()) {
+        (_, []) => policy.name.to_string(),
+        (Some([first, second, others @ ..]), _) if others.len() > 1 => {
+            let visible = capitalize(&format!("{first}, {second}"));
+            say!(language, policy_visible_and_remaining_more, visible, remaining = others.len())
+        }
+        (Some(rights), _) => capitalize(&rights.join(", ")),
+        (None, few @ ([_] | [_, _])) => few.join(". "),
+        (None, [first, others @ ..]) => {
+            say!(language, policy_first_and_count_more, first, count = others.len())
+        }
     }
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Policies<'a> {
-    pub(crate) list: &'a [Policy],
-    pub(crate) query: &'a str,
-    /// URL of the current page, used as the target of the search form.
-    pub(crate) current_url: &'a str,
-    pub(crate) selected: &'a str,
-    pub(crate) may_write: bool,
+fn sentences(language: Language, policy: &Policy) -> Vec<String> {
+    let sentence = |entry: &Entry| action_sentence(language, &policy.fields.scope, &entry.key, &entry.value);
+    actions_of(policy).iter().map(sentence).collect()
 }
 
-impl Policies<'_> {
+/// Returns true if every word of `query` occurs in the displayed or stored text.
+fn matches(language: Language, policy: &Policy, query: &str) -> bool {
+    let PolicyFields { scope, user, realm, client, .. } = &policy.fields;
+    let mut texts = sentences(language, policy);
+    texts.extend(actions_of(policy).into_iter().flat_map(|entry| [entry.key, entry.value]));
+    texts.extend([conditions_summary(language, policy), title(language, policy)]);
+    let text = format!("{} {scope} {user} {realm} {client} {}", policy.name, texts.join(" ")).to_lowercase();
+    query.to_lowercase().split_whitespace().all(|word| text.contains(word))
+}
+
+/// Returns the name and both values of each field that differs.
+pub(crate) fn differences(one: &PolicyFields, other: &PolicyFields) -> Vec<(&'static str, String, String)> {
+    let active = |fields: &PolicyFields| switch_value(fields.active).to_owned();
+    let texts = [
+        ("scope", one.scope.to_string(), other.scope.to_string()),
+        ("action", one.action.to_string(), other.action.to_string()),
+        ("user", one.user.to_string(), other.user.to_string()),
+        ("realm", one.realm.to_string(), other.realm.to_string()),
+        ("client", one.client.to_string(), other.client.to_string()),
+        ("time", one.time.to_string(), other.time.to_string()),
+        ("active", active(one), active(other)),
+    ];
+    texts.into_iter().filter(|(_, one, other)| one != other).collect()
+}
+
+#[derive(Default)]
+pub(crate) struct PolicyList {
+    all: Vec<Arc<Policy>>,
+    matching: Vec<Arc<Policy>>,
+    query: String,
+    may_write: bool,
+}
+
+impl PolicyList {
+    pub(crate) fn new(ctx: &AdminContext, all: Vec<Arc<Policy>>, query: &str) -> Self {
+        let matching = all.iter().filter(|policy| matches(ctx.language, policy, query)).cloned().collect();
+        Self { all, matching, query: query.to_owned(), may_write: ctx.may_write() }
+    }
+
+    /// Returns the policy if a search has found no other.
+    pub(crate) fn only_match(&self) -> Option<&Policy> {
+        let [only] = self.matching.as_slice() else { return None };
+        (!self.query.is_empty()).then_some(&**only)
+    }
+
+    pub(super) fn get(&self, name: &str) -> Option<&Policy> {
+        self.all.iter().find(|policy| policy.name.as_str() == name).map(AsRef::as_ref)
+    }
+
+    /// Returns an unused policy name derived from `text`.
+    pub(crate) fn unused_name(&self, text: &str) -> String {
+        let is_name_char = |c: &char| c.is_ascii_alphanumeric() || *c == '_';
+        let base: String = text.chars().take_while(is_name_char).collect();
+        let base = if base.is_empty() { "policy".to_owned() } else { base };
+        let mut names =
+            std::iter::once(base.clone()).chain((2_u64..).map(|number| format!("{base}_{number}")));
+        names.find(|name| self.get(name).is_none()).unwrap_or(base)
+    }
+
     /// Renders the list as a sidebar next to `content`.
-    pub(crate) fn render_sidebar(&self, language: Language, content: &Html) -> Html {
-        html! {
-            div.rules { (self.index(language, true)) div.rule-page { (content) } }
-        }
+    pub(crate) fn render_sidebar(&self, language: Language, selected: Option<&str>, content: &Html) -> Html {
+        html! { div.rules { (self.index(language, selected, true)) div.rule-page { (content) } } }
     }
 
     /// Renders the list as the main content. `content` appears next to it on wide screens.
     pub(crate) fn render_main(&self, language: Language, content: &Html) -> Html {
-        html! {
-            div.rules.alone { (self.index(language, false)) div.rule-page { (content) } }
-        }
+        html! { div.rules.alone { (self.index(language, None, false)) div.rule-page { (content) } } }
     }
 
-    fn index(&self, language: Language, has_title: bool) -> Html {
+    fn index(&self, language: Language, selected: Option<&str>, has_title: bool) -> Html {
+        let current_url = selected.map_or_else(|| POLICIES_PATH.to_owned(), url);
         let title = language.say(msg::common_policies);
         html! {
             nav.index aria-label=(title) {
@@ -168,30 +165,28 @@ impl Policies<'_> {
                         a.button.round href=(NEW_POLICY_PATH) aria-label=(language.say(msg::common_new_policy)) { (Icon::Plus) }
                     }
                 }
-                (search(language, self.current_url, (self.query, !has_title), language.say(msg::policy_name_action_user_or)))
+                (search(language, &current_url, (&self.query, !has_title), language.say(msg::policy_name_action_user_or)))
                 @if !has_title { h2.hidden { (language.say(msg::policy_by_topic)) } }
-                div.groups #found { (self.groups(language)) }
+                div.groups #found { (self.groups(language, selected)) }
                 footer.soft.small {
                     @if self.may_write { a href=(IMPORT_PATH) { (language.say(msg::policy_import)) } }
-                    @if !self.list.is_empty() { a href=(EXPORT_URL) download { (language.say(msg::policy_export_all)) } }
+                    @if !self.matching.is_empty() { a href=(EXPORT_URL) download { (language.say(msg::policy_export_all)) } }
                 }
             }
         }
     }
 
-    fn groups(&self, language: Language) -> Html {
-        let visible = self.list.get(..MAX_LISTED).unwrap_or(self.list);
-        let policies_for = |topic| {
-            visible.iter().filter(move |policy| Topic::for_policy(policy) == topic).collect::<Vec<_>>()
-        };
-        let groups = Topic::ALL.map(|topic| (topic, policies_for(topic)));
-        let hidden = self.list.len() - visible.len();
+    fn groups(&self, language: Language, selected: Option<&str>) -> Html {
+        let (visible, hidden) = self.matching.split_at(self.matching.len().min(MAX_LISTED));
         html! {
-            @for (topic, group) in groups.iter().filter(|(_, group)| !group.is_empty()) {
-                h3 { (topic.name(language)) }
-                ul { @for policy in group { li { (self.row(language, policy)) } } }
+            @for topic in TOPICS {
+                @let group: Vec<_> = visible.iter().filter(|policy| topic_of(policy) == topic).collect();
+                @if !group.is_empty() {
+                    h3 { (language.say(topic)) }
+                    ul { @for policy in group { li { (row(language, policy, selected)) } } }
+                }
             }
-            @if hidden > 0 { p.soft { (say!(language, policy_hidden_more_use_search, hidden)) } }
+            @if !hidden.is_empty() { p.soft { (say!(language, policy_hidden_more_use_search, hidden = hidden.len())) } }
             @if visible.is_empty() {
                 p.soft {
                     @if self.query.is_empty() { (language.say(msg::policy_no_policies_yet)) }
@@ -200,76 +195,65 @@ impl Policies<'_> {
             }
         }
     }
+}
 
-    fn row(&self, language: Language, policy: &Policy) -> Html {
-        html! {
-            a href=(url(&policy.name)) aria-current=[(policy.name == self.selected).then_some("true")] {
-                b { (policy.title(language)) }
-                span.soft { (policy.conditions_summary(language)) @if policy.role.is_none() { " · " span.code { (policy.name) } } }
-            }
+fn row(language: Language, policy: &Policy, selected: Option<&str>) -> Html {
+    html! {
+        a href=(url(policy.name.as_str())) aria-current=[(Some(policy.name.as_str()) == selected).then_some("true")] {
+            b { (title(language, policy)) }
+            span.soft { (conditions_summary(language, policy)) @if policy.role.is_none() { " · " span.code { (policy.name) } } }
         }
     }
 }
 
 pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Html {
-    let detail_row = |name: &str, value: &str| html! { dt { (name) } dd.code { (value) } };
+    let PolicyFields { active, scope, user, realm, client, time, .. } = &policy.fields;
+    let facts: [(&str, &str); 5] =
+        [("scope", scope), ("user", user), ("realm", realm), ("client", client), ("time", time)];
     html! {
         article.rule {
             header.head {
-                h1 { (policy.title(language)) " " span.code.soft { (policy.name) } }
-                (status_badge(language, policy.active))
+                h1 { (title(language, policy)) " " span.code.soft { (policy.name) } }
+                (status_badge(language, *active))
             }
-            p { (action_labels::capitalize(&policy.conditions_summary(language))) ":" }
-            ul.told { @for (action, value) in &policy.actions { li { (action_sentence(language, &policy.scope, action, value)) "." } } }
-            dl.facts {
-                (detail_row("scope", &policy.scope))
-                (detail_row("user", &policy.user))
-                (detail_row("realm", &policy.realm))
-                (detail_row("client", &policy.client))
-                (detail_row("time", &policy.time))
-            }
+            p { (capitalize(&conditions_summary(language, policy))) ":" }
+            ul.told { @for sentence in sentences(language, policy) { li { (sentence) "." } } }
+            dl.facts { @for (name, value) in facts { dt { (name) } dd.code { (value) } } }
         }
     }
 }
 
-/// Renders the delete confirmation. `version` is the policy version being displayed, and is used to detect concurrent
-/// edits.
 pub(crate) fn confirm_removal(
-    language: Language,
+    ctx: &AdminContext,
     policy: &Policy,
-    version: &str,
-    csrf: &str,
     lost: &LostRights,
     impact: Option<&Impact>,
 ) -> Html {
-    let address = url(&policy.name);
-    let conditions = policy.conditions_summary(language);
+    let (language, conditions) = (ctx.language, conditions_summary(ctx.language, policy));
     let buttons = html! {
-        (Form { action: &address, csrf }.wrap("", &html! {
-            (hidden_input("seen", version))
-            button.button.stop name="action" value="remove" { (language.say(msg::common_delete)) }
-        }))
-        (cancel_button(language, &address))
+        (action_button(ctx, policy, "stop", "remove", msg::common_delete))
+        (cancel_button(language, &url(policy.name.as_str())))
     };
-    let note = Note {
-        tone: Tone::Error,
-        title: &say!(language, common_delete_name, name = policy.name),
-        text: &say!(language, policy_title_will_no_longer, title = policy.title(language), conditions),
-        buttons: Some(buttons),
-    };
+    let question = say!(language, common_delete_name, name = policy.name);
+    let text = say!(language, policy_title_will_no_longer, title = title(language, policy), conditions);
+    let note = Note::new(Tone::Error, &question, &text).with_buttons(buttons);
     let impact = impact.map(|impact| impact::render(language, impact)).unwrap_or_default();
     html! { div.rule { (lost_rights::warning(language, lost)) (impact) (note.banner()) } }
 }
 
-/// Renders the button that undoes enabling or disabling a policy. The button has no effect if the policy no longer
-/// matches `version`.
-pub(crate) fn render_undo(language: Language, name: &str, version: &str, action: &str, csrf: &str) -> Html {
-    let address = url(name);
-    let button = html! {
-        (hidden_input("seen", version))
-        button.button.bare name="action" value=(action) { (language.say(msg::common_undo_label)) }
+/// Renders a button that has no effect once someone else has changed the policy.
+pub(crate) fn action_button(
+    ctx: &AdminContext,
+    policy: &Policy,
+    class: &str,
+    action: &str,
+    text: Label,
+) -> Html {
+    let content = html! {
+        (hidden_input("seen", &export([policy])))
+        button.button.(class) name="action" value=(action) { (ctx.say(text)) }
     };
-    Form { action: &address, csrf }.wrap("", &button)
+    ctx.form(&url(policy.name.as_str())).wrap("", &content)
 }
 
 pub(crate) fn status_badge(language: Language, active: bool) -> Html {
