@@ -99,7 +99,7 @@ const FORMS = {
     concurrent() { return this.write(this.fields, "9"); },
   },
   resolver: {
-    source: "admin/resolvers/edit/view.rs",
+    source: "admin/resolvers/edit.rs",
     create: "stores/new?kind=passwd", edit: "stores/files",
     fields: { fileName: users }, invalid: { fileName: join(cluster.dir, "nothing") }, required: ["fileName"],
     async prepare() {

@@ -237,7 +237,7 @@ export function adminForms(cluster, fixtures) {
       holds: not(lists("/system/getSinks")), again: /not found/,
     },
     "create a realm": {
-      source: "admin/resolvers/view.rs", given: addResolver, at: () => "stores?ask=realm", press: "Create realm",
+      source: "admin/resolvers/list.rs", given: addResolver, at: () => "stores?ask=realm", press: "Create realm",
       prepare: (page, id) => page.locator(`[name='stores[]'][value=${id}]`).check(), fields: (id) => ({ realm: id }), invalid: { realm: "a/b" },
       says: "created", holds: realm, meanwhile: (id) => call("/system/setRealm", { realm: id, resolvers: "sqlresolver.people" }), again: /already exists/,
     },
@@ -259,7 +259,7 @@ export function adminForms(cluster, fixtures) {
       holds: async (id) => (await realm(id)).useridresolver.join().endsWith("b"), meanwhile: (id) => call("/system/delResolver", { resolver: `${id}b` }), again: /./,
     },
     "import users": {
-      source: "admin/resolvers/user_import/view.rs", at: () => "stores/new?kind=people", press: /^Import/,
+      source: "admin/resolvers/user_import.rs", at: () => "stores/new?kind=people", press: /^Import/,
       prepare: (page) => page.locator("[name=file]").setInputFiles(file("username,userid\nerna,1\n")), via: ["Preview"],
       mayBeEmpty: true, fields: (id) => ({ name: id }), invalid: { name: "x" }, says: "now contains the imported users", holds: lists("/system/getResolvers"),
       meanwhile: addResolver, again: /already exists/,

@@ -76,9 +76,9 @@ fn add_configuration_routes(table: RouteTable) -> RouteTable {
     table
         .add_admin_page("/manage/applications", Any, admin::applications::list::handler::page)
         .add_admin_page("/manage/applications/{name}", Any, admin::applications::detail::handler::page)
-        .add_admin_page("/manage/stores", Any, admin::resolvers::handler::list)
-        .add_admin_page("/manage/stores/new", Any, admin::resolvers::edit::handler::new)
-        .add_admin_page("/manage/stores/{name}", Any, admin::resolvers::edit::handler::detail_page)
+        .add_admin_page("/manage/stores", Any, admin::resolvers::list::page)
+        .add_admin_page("/manage/stores/new", Any, admin::resolvers::detail::new)
+        .add_admin_page("/manage/stores/{name}", Any, admin::resolvers::detail::detail_page)
         .add_admin_page("/manage/realms/{name}", Any, admin::realms::handler::detail_page)
         .add_page("/manage/messages", Get, requires_action(&access::READ), admin::providers::handler::list)
         .add_admin_page("/manage/messages/{type}/new", Any, admin::providers::handler::create)

@@ -1,12 +1,11 @@
 //! `/manage/stores`: resolvers.
 
-mod detail;
-pub(crate) mod edit;
+pub(crate) mod detail;
+mod edit;
 mod error_advice;
 pub(crate) mod fields;
-mod form_outcome;
-pub(crate) mod handler;
-mod realm_assignment;
+pub(crate) mod list;
+pub(crate) mod realm_assignment;
 mod replacement;
 mod test_result;
 mod user_import;

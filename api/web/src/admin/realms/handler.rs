@@ -17,7 +17,7 @@ use tessera_texts::text;
 use super::view::{PendingChange, RealmPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::resolvers::handler::set_realm;
+use crate::admin::resolvers::realm_assignment::set_realm;
 use crate::admin::resolvers::view::realm_url;
 use crate::components::impact::is_unreviewed;
 use crate::components::{extract_refusal, problem_text};

@@ -9,8 +9,7 @@ use tessera_core::user::ResolverSpec;
 use tessera_texts::{msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::admin::resolvers::fields;
-use crate::admin::resolvers::handler::other_resolvers;
+use crate::admin::resolvers::fields::{self, other_resolvers};
 use crate::admin::resolvers::view::{
     ResolverType, breadcrumb_nav, reachability_badge, realm_url, resolver_url,
 };
@@ -122,7 +121,7 @@ impl RealmPage<'_> {
                 span.soft { (index + 1) }
                 div {
                     h3 { a href=(resolver_url(name)) { (name) } }
-                    p.soft.small { (view.map_or(ResolverType::Directory, fields::kind).name(self.ctx.language)) }
+                    p.soft.small { (view.map_or(ResolverType::Directory, fields::kind).label(self.ctx.language)) }
                 }
                 (reachability_badge(self.ctx.language, view.is_some() && !self.overview.unavailable_resolvers.contains_key(spec)))
                 @if self.ctx.may_write() && self.realm.resolvers.len() > 1 {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::configuration::fields::{Field, FieldType, resolver, resolver_type};
 use tessera_core::decide::users::resolver::ResolverView;
+use tessera_core::decide::users::resolver_overview::ResolverOverview;
 use tessera_core::decision::Refusal;
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver::resolver_name;
@@ -15,16 +16,8 @@ use super::view::ResolverType;
 pub(crate) type FieldValues = BTreeMap<String, String>;
 
 /// Imported users and local administrators have no parameters that a person sets.
-const fn with_parameters(kind: ResolverType) -> Option<resolver_type::ResolverType> {
-    Some(match kind {
-        ResolverType::ActiveDirectory => resolver_type::ResolverType::Ad,
-        ResolverType::Directory => resolver_type::ResolverType::Ldap,
-        ResolverType::Database => resolver_type::ResolverType::Sql,
-        ResolverType::Entra => resolver_type::ResolverType::Entra,
-        ResolverType::Scim => resolver_type::ResolverType::Scim,
-        ResolverType::File => resolver_type::ResolverType::Passwd,
-        ResolverType::Imported | ResolverType::Administrators => return None,
-    })
+fn with_parameters(kind: ResolverType) -> Option<resolver_type::ResolverType> {
+    resolver_type::ResolverType::named(kind.name())
 }
 
 pub(crate) fn fields_of(kind: ResolverType) -> &'static [Field] {
@@ -32,7 +25,7 @@ pub(crate) fn fields_of(kind: ResolverType) -> &'static [Field] {
 }
 
 fn keys_of_type(value_type: FieldType) -> impl Iterator<Item = &'static str> {
-    let all = ResolverType::CREATABLE.into_iter().flat_map(fields_of);
+    let all = ResolverType::ALL.into_iter().flat_map(fields_of);
     all.filter(move |field| field.value_type == value_type).map(|field| field.key)
 }
 
@@ -83,11 +76,7 @@ pub(crate) fn preset(kind: ResolverType) -> FieldValues {
     values
 }
 
-pub(crate) fn stored_values(view: &ResolverView) -> FieldValues {
-    shown(&view.data)
-}
-
-fn shown(parameters: &FieldValues) -> FieldValues {
+pub(crate) fn shown(parameters: &FieldValues) -> FieldValues {
     let display_field = |(name, text): (&String, &String)| {
         let text = if is_mapping(name) { format_mapping(text) } else { text.clone() };
         (name.clone(), text)
@@ -157,6 +146,14 @@ fn parse_mapping(name: &str, text: &str) -> Result<String, Refusal> {
         all.insert(field.trim(), value.trim());
     }
     serde_json::to_string(&all).map_err(|problem| invalid_param(name, problem.to_string()))
+}
+
+/// Returns the names of all user resolvers except those in `excluded`.
+pub(crate) fn other_resolvers(overview: &ResolverOverview, excluded: &[&str]) -> Vec<String> {
+    let views = overview.resolvers.iter().map(|(view, _)| view);
+    let others = views
+        .filter(|view| kind(view) != ResolverType::Administrators && !excluded.contains(&view.name.as_str()));
+    others.map(|view| view.name.clone()).collect()
 }
 
 #[cfg(test)]

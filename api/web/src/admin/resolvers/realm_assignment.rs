@@ -1,18 +1,70 @@
-//! Chooses the name and realm of a new resolver.
+//! What the resolver form and the user import share: the name and realm of a new resolver.
 
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_core::decide::users::realm::{GetRealms, RealmView};
+use tessera_api_http::params::invalid_param;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::users::realm::{GetRealms, RealmView, SetRealm};
 use tessera_core::decide::users::resolver::{GetResolver, GetResolvers};
 use tessera_core::decision::Refusal;
-use tessera_core::user::RealmName;
+use tessera_core::user::{RealmName, ResolverSpec};
+use tessera_texts::{Language, msg, say, text};
 
-use super::handler::{new_realm_name, set_realm};
-use super::test_result::{NEW_REALM, NameAndRealm};
-use super::view::ResolverType;
+use super::test_result::TestResult;
+use super::view::{ResolverType, resolver_url};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::components::{alert, button, dropdown, extract_refusal, field, text};
 
 /// Suggested name for the first realm.
 const SUGGESTED_FIRST_REALM: &str = "users";
+
+/// The form value that means "create a new realm". It cannot clash with an existing realm, because it is not a valid
+/// realm name.
+const NEW_REALM: &str = ":new";
+
+pub(crate) enum FormOutcome {
+    Done(Reply),
+    Form(Html),
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NameAndRealm {
+    pub(crate) name: String,
+    /// The realms that the resolver can be added to, or `None` if it already belongs to a realm.
+    pub(crate) realms: Option<Vec<String>>,
+    /// The selected realm: [`NEW_REALM`], a name, or empty for none.
+    pub(crate) realm: String,
+    pub(crate) new_realm: String,
+    pub(crate) problem: Option<String>,
+}
+
+impl NameAndRealm {
+    pub(crate) fn fields(&self, language: Language) -> Html {
+        let new_realm_label = language.say(msg::resolver_new_realm);
+        let none = language.say(msg::common_none_yet);
+        html! {
+            (alert(self.problem.as_deref()))
+            @if let Some(realms) = &self.realms {
+                @let known = realms.iter().map(|name| (name.as_str(), name.as_str()));
+                @let all: Vec<(&str, &str)> = known.chain([(NEW_REALM, new_realm_label), ("", none)]).collect();
+                div.pair.placement {
+                    (field("realm", language.say(msg::common_realm),
+                        language.say(msg::resolver_realm_groups_users_who),
+                        None, &dropdown("realm", &all, &self.realm)))
+                    div.new-realm {
+                        (field("new_realm", language.say(msg::resolver_name_new_realm),
+                            language.say(msg::resolver_for_example_office), None, &text("new_realm", "text", &self.new_realm)))
+                    }
+                }
+            }
+            (field("name", language.say(msg::resolver_resolver_name),
+                language.say(msg::resolver_at_least_four_letters),
+                None, &text("name", "text", &self.name)))
+        }
+    }
+}
 
 /// Returns the submitted or suggested name and realm. A resolver that is already in a realm stays there.
 pub(crate) async fn name_and_realm_fields(
@@ -74,8 +126,31 @@ pub(crate) async fn selected_realm(call: &Call) -> Result<Option<RealmName>, Fai
     })
 }
 
+/// Adds a saved resolver to the selected realm, and returns the next page.
+///
+/// Adding usually fails because another resolver in that realm is down.
+pub(crate) async fn finish(
+    call: &Call,
+    ctx: &AdminContext,
+    realm: Option<RealmName>,
+    flash: Flash<'_>,
+    is_new: bool,
+) -> Result<Reply, Failure> {
+    let name = flash.subject;
+    if let Some(realm) = realm
+        && let Err(failure) = add_to_realm(call, &realm, name).await
+    {
+        let problem = TestResult::from(&extract_refusal(failure)?).render(ctx.language);
+        let title = say!(ctx.language, resolver_name_saved_but_not, name);
+        let back = button("main", "/manage/stores", None, ctx.say(msg::resolver_back_resolvers));
+        let content = html! { div.work.person { h1 { (title) } (problem) div.buttons { (back) } } };
+        return Ok(ctx.page(&title, &content, None));
+    }
+    Ok(flash.redirect_to(call, &if is_new { "/manage/stores".to_owned() } else { resolver_url(name) }))
+}
+
 /// Appends a resolver to a realm, creating the realm if necessary.
-pub(crate) async fn add_to_realm(call: &Call, realm: &RealmName, resolver: &str) -> Result<(), Failure> {
+async fn add_to_realm(call: &Call, realm: &RealmName, resolver: &str) -> Result<(), Failure> {
     let view =
         call.run_as_action("system/getResolver", GetResolver { resolver: Some(resolver.to_owned()) }).await?;
     let view = view.ok_or_else(|| Refusal::UnknownResolver(resolver.to_owned()))?;
@@ -89,10 +164,30 @@ pub(crate) async fn add_to_realm(call: &Call, realm: &RealmName, resolver: &str)
     set_realm(call, realm, &specs).await
 }
 
-/// Returns true if the error concerns the name or realm rather than the connection settings.
-pub(crate) fn is_name_or_realm_error(refusal: &Refusal) -> bool {
-    if let Refusal::InvalidParameter { name, .. } = refusal {
-        return matches!(name.as_str(), "name" | "new_realm" | "resolver");
+/// Returns the text of an error that concerns the name or realm rather than the connection settings.
+pub(crate) fn name_or_realm_problem(language: Language, refusal: &Refusal) -> Option<String> {
+    let is_concerned = if let Refusal::InvalidParameter { name, .. } = refusal {
+        matches!(name.as_str(), "name" | "new_realm" | "resolver")
+    } else {
+        matches!(refusal, Refusal::MissingParameter("name") | Refusal::ResolverExists(_))
+    };
+    is_concerned.then(|| language.localize(&refusal.into()))
+}
+
+/// Parses a realm name and checks that it is unused, because `SetRealm` would overwrite an existing realm.
+pub(super) async fn new_realm_name(call: &Call, parameter: &str) -> Result<RealmName, Failure> {
+    let submitted = call.params.text(parameter).unwrap_or_default();
+    let name =
+        RealmName::parse(submitted).map_err(|problem| invalid_param(parameter, problem.to_string()))?;
+    let known = call.run_as_action("system/getRealms", GetRealms::default()).await?;
+    if known.iter().any(|realm| realm.name == name) {
+        return Err(invalid_param(parameter, text!(resolver_realm_with_name_already)).into());
     }
-    matches!(refusal, Refusal::MissingParameter("name") | Refusal::ResolverExists(_))
+    Ok(name)
+}
+
+pub(crate) async fn set_realm(call: &Call, name: &RealmName, specs: &[&ResolverSpec]) -> Result<(), Failure> {
+    let list = specs.iter().map(|spec| spec.as_str()).collect::<Vec<_>>().join(",");
+    call.run_as_action("system/setRealm", SetRealm { realm: Some(name.to_string()), resolvers: Some(list) })
+        .await
 }

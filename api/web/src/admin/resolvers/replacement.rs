@@ -9,7 +9,7 @@ use tessera_texts::{Language, msg, say};
 
 use super::view::resolver_url;
 use crate::admin::context::AdminContext;
-use crate::components::{Form, button, dialog_buttons, hidden_input};
+use crate::components::{button, dialog_buttons, hidden_input};
 
 /// The number of names in one list. `tessera resolver replace --json` has all.
 const NAMES_MAX: usize = 500;
@@ -43,7 +43,7 @@ pub(super) async fn page(
             div.buttons { (button("main", &resolver_url(&new), None, language.say(msg::common_done))) }
         }
     };
-    let form = Form { action: &resolver_url(old), csrf: &ctx.csrf }.wrap("card stack", &content);
+    let form = ctx.form(&resolver_url(old)).wrap("card stack", &content);
     Ok(ctx.page(&title, &html! { div.work.undo { h1 { (title) } (form) } }, None))
 }
 

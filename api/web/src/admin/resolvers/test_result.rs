@@ -1,4 +1,4 @@
-//! Renders the result of a resolver test, and the name and realm fields.
+//! Renders the result of a resolver test.
 
 use maud::{Html, html};
 use tessera_core::decision::Refusal;
@@ -7,7 +7,7 @@ use tessera_texts::{Language, msg, say};
 
 use super::view::{ResolverType, user_count};
 use super::{error_advice, fields};
-use crate::components::{Note, Tone, alert, dropdown, field, text};
+use crate::components::{Note, Tone};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SampleUser {
@@ -44,47 +44,6 @@ impl From<&Refusal> for TestResult {
     }
 }
 
-#[derive(Clone, Debug, Default)]
-pub(crate) struct NameAndRealm {
-    pub(crate) name: String,
-    /// The realms that the resolver can be added to, or `None` if it already belongs to a realm.
-    pub(crate) realms: Option<Vec<String>>,
-    /// The selected realm: [`NEW_REALM`], a name, or empty for none.
-    pub(crate) realm: String,
-    pub(crate) new_realm: String,
-    pub(crate) problem: Option<String>,
-}
-
-/// The form value that means "create a new realm". It cannot clash with an existing realm, because it is not a valid
-/// realm name.
-pub(crate) const NEW_REALM: &str = ":new";
-
-impl NameAndRealm {
-    pub(crate) fn fields(&self, language: Language) -> Html {
-        let new_realm_label = language.say(msg::resolver_new_realm);
-        let none = language.say(msg::common_none_yet);
-        html! {
-            (alert(self.problem.as_deref()))
-            @if let Some(realms) = &self.realms {
-                @let known = realms.iter().map(|name| (name.as_str(), name.as_str()));
-                @let all: Vec<(&str, &str)> = known.chain([(NEW_REALM, new_realm_label), ("", none)]).collect();
-                div.pair.placement {
-                    (field("realm", language.say(msg::common_realm),
-                        language.say(msg::resolver_realm_groups_users_who),
-                        None, &dropdown("realm", &all, &self.realm)))
-                    div.new-realm {
-                        (field("new_realm", language.say(msg::resolver_name_new_realm),
-                            language.say(msg::resolver_for_example_office), None, &text("new_realm", "text", &self.new_realm)))
-                    }
-                }
-            }
-            (field("name", language.say(msg::resolver_resolver_name),
-                language.say(msg::resolver_at_least_four_letters),
-                None, &text("name", "text", &self.name)))
-        }
-    }
-}
-
 impl TestResult {
     /// Returns true if the resolver can be saved. Only LDAP resolvers may be saved after a failed test.
     pub(crate) const fn allows_saving(&self, kind: ResolverType) -> bool {
@@ -116,17 +75,18 @@ impl TestResult {
             )
             .inline(),
             Self::Success { sample, count, note, is_unencrypted } => {
-                let found = user_count(language, *count);
+                let title =
+                    say!(language, resolver_connected_found_found, found = user_count(language, *count));
                 html! {
-                    (Note {
-                        tone: Tone::Success,
-                        title: &say!(language, resolver_connected_found_found, found),
-                        text: language.say(msg::resolver_check_these_entries_look),
-                        buttons: None,
-                    }.inline())
+                    (Note::new(Tone::Success, &title, language.say(msg::resolver_check_these_entries_look)).inline())
                     (table(language, sample))
-                    @if !note.is_empty() { (incomplete_result_warning(language, note)) }
-                    @if *is_unencrypted { (unencrypted_warning(language)) }
+                    @if !note.is_empty() {
+                        div.note.warn { (Tone::Warn.icon()) h3 { (language.say(msg::resolver_incomplete_result)) } p lang="en" { (note) } }
+                    }
+                    @if *is_unencrypted {
+                        @let title = language.say(msg::resolver_connection_not_encrypted);
+                        (Note::new(Tone::Warn, title, language.say(msg::resolver_user_passwords_sent_in)).inline())
+                    }
                 }
             }
         }
@@ -149,26 +109,6 @@ fn error_note(title: &str, help: &str, details: &str) -> Html {
             @if !details.is_empty() { p.soft.small lang="en" { (details) } }
         }
     }
-}
-
-fn incomplete_result_warning(language: Language, note: &str) -> Html {
-    html! {
-        div.note.warn {
-            (Tone::Warn.icon())
-            h3 { (language.say(msg::resolver_incomplete_result)) }
-            p lang="en" { (note) }
-        }
-    }
-}
-
-fn unencrypted_warning(language: Language) -> Html {
-    Note {
-        tone: Tone::Warn,
-        title: language.say(msg::resolver_connection_not_encrypted),
-        text: language.say(msg::resolver_user_passwords_sent_in),
-        buttons: None,
-    }
-    .inline()
 }
 
 pub(crate) fn table(language: Language, sample: &[SampleUser]) -> Html {
