@@ -36,7 +36,7 @@ after(async () => {
 const withoutVersions = (value) => JSON.stringify(value, (key, member) => (key === "version" ? undefined : member));
 const findIn = (path, list, name) => async () => (await cluster.call(path))[list].find((one) => one.name === name);
 const application = (name, type, fields, invalid) => ({
-  source: "admin/applications/editor/view.rs",
+  source: "admin/applications/editor.rs",
   create: "applications?ask=create", identity: { name, type }, edit: `applications/${name}?ask=edit`, fields, invalid,
   read: findIn("/system/getApplications", "applications", name),
   write: (values) => cluster.call("/system/setApplication", { name, ...values }),

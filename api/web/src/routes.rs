@@ -74,8 +74,8 @@ fn add_configuration_routes(table: RouteTable) -> RouteTable {
     use Methods::{Any, Get};
 
     table
-        .add_admin_page("/manage/applications", Any, admin::applications::list::handler::page)
-        .add_admin_page("/manage/applications/{name}", Any, admin::applications::detail::handler::page)
+        .add_admin_page("/manage/applications", Any, admin::applications::list::page)
+        .add_admin_page("/manage/applications/{name}", Any, admin::applications::detail::page)
         .add_admin_page("/manage/stores", Any, admin::resolvers::list::page)
         .add_admin_page("/manage/stores/new", Any, admin::resolvers::detail::new)
         .add_admin_page("/manage/stores/{name}", Any, admin::resolvers::detail::detail_page)

@@ -23,7 +23,6 @@ use crate::components::{breadcrumbs, url_encode};
 use crate::layout::Section;
 
 const LIST_URL: &str = Section::Applications.url();
-const WRITE: &str = "system/write";
 
 pub(crate) type Statuses = BTreeMap<ApplicationName, ApplicationStatus>;
 

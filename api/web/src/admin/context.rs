@@ -199,10 +199,6 @@ impl AdminContext {
     pub(crate) fn local_time(&self, at: UnixMillis) -> Timestamp {
         local_time::localize(&self.zone, self.now, at)
     }
-
-    pub(crate) fn timestamp(&self, call: &Call, at: UnixMillis) -> Timestamp {
-        local_time::localize(&call.page_request.display_zone(&call.shared.node.configuration()), self.now, at)
-    }
 }
 
 #[cfg(test)]

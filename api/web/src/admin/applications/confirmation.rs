@@ -9,17 +9,17 @@ use tessera_api_ops::impact::preview;
 use tessera_core::context::Request;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decision::Refusal;
-use tessera_texts::{Language, msg};
+use tessera_texts::{Label, Language};
 
 use super::task_page;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::{Form, button, extract_refusal, hidden_input, impact, problem_text};
+use crate::components::{cancel_button, extract_refusal, hidden_input, impact, problem_text};
 
 pub(super) struct Confirmation<'a> {
     pub(super) title: &'a str,
-    pub(super) consequence: &'a str,
-    pub(super) verb: &'a str,
+    pub(super) consequence: Label,
+    pub(super) verb: Label,
     pub(super) audit_action: &'a str,
     /// The page that asks.
     pub(super) url: &'a str,
@@ -46,19 +46,19 @@ impl Confirmation<'_> {
             return Ok(self.flash.redirect_to(call, self.next_url));
         }
         let content = self.render(ctx.language, &call.params, &previewed);
-        Ok(task_page(ctx, self.title, &Form { action: self.url, csrf: &ctx.csrf }.wrap("question", &content)))
+        Ok(task_page(ctx, self.title, &ctx.form(self.url).wrap("question", &content)))
     }
 
     fn render(&self, language: Language, params: &Params, previewed: &Result<Impact, Refusal>) -> Html {
-        let cancel = button("", self.url, None, language.say(msg::common_cancel));
+        let cancel = cancel_button(language, self.url);
         html! {
-            p { (self.consequence) }
+            p { (language.say(self.consequence)) }
             @for name in ["ask", "id"] {
                 @if let Some(value) = params.text(name) { (hidden_input(name, value)) }
             }
             @match previewed {
                 Ok(found) => {
-                    (impact::confirmation(language, found, &html! { button.button.main name="action" value="confirm" { (self.verb) } (cancel) }))
+                    (impact::confirmation(language, found, &html! { button.button.main name="action" value="confirm" { (language.say(self.verb)) } (cancel) }))
                 }
                 Err(refusal) => { p.problem role="alert" { (problem_text(language, refusal)) } p { (cancel) } }
             }

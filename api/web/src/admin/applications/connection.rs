@@ -10,7 +10,7 @@ use tessera_core::secret::SecretText;
 use tessera_texts::{Language, msg, say};
 
 use super::labels::{kind_label, warning};
-use super::{LIST_URL, WRITE, oidc, task_page, url};
+use super::{LIST_URL, oidc, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::Editor;
 use crate::components::{Icon, StatusStyle, button, copyable_secret, url_encode};
@@ -36,7 +36,7 @@ impl Connection<'_> {
     }
 
     pub(super) fn render(&self, language: Language) -> Html {
-        let (application, may_write) = (&self.entry.application, self.ctx.has_right(WRITE));
+        let (application, may_write) = (&self.entry.application, self.ctx.may_write());
         let (record, page) = (&application.record, url(application.name.as_str()));
         let (keys, addresses) = (&record.connection.keys, self.entry.addresses());
         html! {
@@ -68,7 +68,7 @@ impl Connection<'_> {
                 @for key in keys {
                     dt { (language.say(msg::app_key_id)) }
                     dd {
-                        span.code { (key_id(key)) } " · " (self.ctx.timestamp(self.call, key.created_at).render_long(language))
+                        span.code { (key_id(key)) } " · " (self.ctx.time(key.created_at))
                         @if may_write { " · " a href={ (page) "?ask=revoke&id=" (key_id(key)) } { (language.say(msg::common_revoke)) } }
                     }
                 }

@@ -3,44 +3,32 @@
 use maud::{Html, html};
 use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::record::{OidcClientV1, SigningAlgorithm};
-use tessera_texts::{Language, msg};
+use tessera_texts::{Label, Language, msg};
 
-use crate::admin::forms::Control::{Choice, Lines, Number, Text};
-use crate::admin::forms::{Control, Field, Group};
+use crate::admin::forms::Control::{self, Choice, Lines, Number, Text};
+use crate::admin::forms::{Field, Group};
 
-const fn client_type(language: Language, is_public: bool) -> &'static str {
-    match is_public {
-        false => language.say(msg::app_confidential_with_secret),
-        true => language.say(msg::app_public_without_secret),
-    }
-}
+/// What a switch is called when it is off, and when it is on.
+type States = (Label, Label);
 
-const fn email_state(language: Language, is_verified: bool) -> &'static str {
-    match is_verified {
-        false => language.say(msg::app_not_reported_as_verified),
-        true => language.say(msg::app_reported_as_verified),
-    }
-}
+const CLIENT_TYPE: States = (msg::app_confidential_with_secret, msg::app_public_without_secret);
+const EMAIL_STATE: States = (msg::app_not_reported_as_verified, msg::app_reported_as_verified);
+const EMAIL_CLAIM: States = (msg::app_not_sent, msg::app_sent_application);
+const REFRESH_STATE: States = (msg::app_off, msg::app_on);
 
-const fn email_claim(language: Language, is_sent: bool) -> &'static str {
-    match is_sent {
-        false => language.say(msg::app_not_sent),
-        true => language.say(msg::app_sent_application),
-    }
-}
-
-const fn refresh_state(language: Language, is_on: bool) -> &'static str {
-    if is_on { language.say(msg::app_on) } else { language.say(msg::app_off) }
+fn switch(language: Language, (off, on): States) -> Control<'static> {
+    Control::either(language.say(off), language.say(on))
 }
 
 /// Renders rows of a description list.
 pub(super) fn facts(language: Language, client: &OidcClientV1) -> Html {
+    let state = |(off, on): States, is_on| language.say(if is_on { on } else { off });
     html! {
         @for uri in &client.redirect_uris { dt { (language.say(msg::app_redirect_uri)) } dd.code { (uri) } }
         @for uri in &client.logout_uris { dt { (language.say(msg::app_logout_uri)) } dd.code { (uri) } }
-        dt { (language.say(msg::app_client_type)) } dd { (client_type(language, client.is_public)) }
+        dt { (language.say(msg::app_client_type)) } dd { (state(CLIENT_TYPE, client.is_public)) }
         dt { (language.say(msg::app_email_addresses)) }
-        dd { (if client.options.omits_email { email_claim(language, false) } else { email_state(language, client.email_verified) }) }
+        dd { (if client.options.omits_email { state(EMAIL_CLAIM, false) } else { state(EMAIL_STATE, client.email_verified) }) }
         dt { (language.say(msg::app_claimed_groups)) }
         dd {
             @match client.options.claimed_groups.as_deref() {
@@ -49,7 +37,7 @@ pub(super) fn facts(language: Language, client: &OidcClientV1) -> Html {
                 Some(groups) => (groups.iter().map(|group| &*group.name).collect::<Vec<_>>().join(", ")),
             }
         }
-        dt { (language.say(msg::app_refresh_tokens)) } dd { (refresh_state(language, client.options.has_refresh_tokens)) }
+        dt { (language.say(msg::app_refresh_tokens)) } dd { (state(REFRESH_STATE, client.options.has_refresh_tokens)) }
         dt { (language.say(msg::app_token_lifetime)) } dd { (client.options.token_lifetime()) " s" }
     }
 }
@@ -76,9 +64,7 @@ pub(super) fn fields(
     claimed_groups: String,
 ) -> [Group<'static>; 2] {
     let say = |text| language.say(text);
-    let switch = |label: fn(Language, bool) -> &'static str| {
-        Control::either(label(language, false), label(language, true))
-    };
+
     let main = [
         Field::new("redirect_uris", say(msg::app_redirect_uris), Lines)
             .value(client.redirect_uris.join("\n"))
@@ -87,7 +73,7 @@ pub(super) fn fields(
         Field::new("claim_groups", say(msg::app_claimed_groups), Text)
             .value(claimed_groups)
             .help(say(msg::app_groups_by_which_application)),
-        Field::new("claim_email", say(msg::app_email_claim), switch(email_claim))
+        Field::new("claim_email", say(msg::app_email_claim), switch(language, EMAIL_CLAIM))
             .on(!client.options.omits_email)
             .help(say(msg::app_applications_may_link_accounts)),
     ];
@@ -96,22 +82,20 @@ pub(super) fn fields(
 
 fn options(language: Language, client: &OidcClientV1) -> Group<'static> {
     let (say, options) = (|text| language.say(text), &client.options);
-    let switch = |label: fn(Language, bool) -> &'static str| {
-        Control::either(label(language, false), label(language, true))
-    };
+
     let algorithms =
         Choice(SigningAlgorithm::ALL.map(|algorithm| (algorithm.name(), algorithm.name())).into());
     let fields = [
         Field::new("logout_uris", say(msg::app_logout_uris), Lines)
             .value(client.logout_uris.join("\n"))
             .help(say(msg::app_where_users_may_return)),
-        Field::new("public", say(msg::app_client_type), switch(client_type))
+        Field::new("public", say(msg::app_client_type), switch(language, CLIENT_TYPE))
             .on(client.is_public)
             .help(say(msg::app_choose_public_only_for)),
-        Field::new("email_verified", say(msg::app_email_addresses), switch(email_state))
+        Field::new("email_verified", say(msg::app_email_addresses), switch(language, EMAIL_STATE))
             .on(client.email_verified)
             .help(say(msg::app_report_them_as_verified)),
-        Field::new("refresh_tokens", say(msg::app_refresh_tokens), switch(refresh_state))
+        Field::new("refresh_tokens", say(msg::app_refresh_tokens), switch(language, REFRESH_STATE))
             .on(options.has_refresh_tokens)
             .help(say(msg::app_with_them_application_notices)),
         Field::new("token_lifetime", say(msg::app_token_lifetime_in_seconds), Number)

@@ -9,7 +9,6 @@ use tessera_core::configuration::application::Application;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::record::{ApplicationKind, Key};
-use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::secret::SecretText;
 use tessera_texts::{Language, msg, say};
 
@@ -19,7 +18,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Control::{Checkbox, Choice, Secret, Text};
 use crate::admin::forms::{Editor, Field, Group};
-use crate::components::{dialog_buttons, hidden_input, url_encode};
+use crate::components::{dialog_buttons, hidden_input, url_encode, user_realms};
 
 /// Edits a client of an application, or adds one that follows LinOTP's rules.
 pub(super) async fn page(
@@ -83,9 +82,9 @@ fn fields<'a>(
     has_realm: bool,
 ) -> Group<'a> {
     let say = |text| language.say(text);
-    let names = configuration.realms.keys().map(|name| name.as_str()).filter(|name| *name != ADMIN_REALM);
+
     let mut realms = vec![("", say(msg::app_from_username_or_default))];
-    realms.extend(names.map(|name| (name, name)));
+    realms.extend(user_realms(configuration).map(|name| (name, name)));
     let (name, secret_help) = match client {
         Some(client) => (Field::hidden("name", client.name.as_str()), say(msg::app_leave_empty_keep_current)),
         None => (

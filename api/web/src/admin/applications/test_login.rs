@@ -16,7 +16,7 @@ use tessera_texts::{Language, msg, say};
 use super::{task_page, url};
 use crate::admin::context::AdminContext;
 use crate::components::{
-    Form, Tone, button, extract_refusal, field, hidden_input, password_input, problem_text, verbatim_input,
+    Tone, alert, button, extract_refusal, field, hidden_input, password_input, problem_text, verbatim_input,
 };
 
 pub(super) async fn page(
@@ -40,9 +40,7 @@ pub(super) async fn page(
         };
         match tested {
             Ok(reply) => result = Some(reply),
-            Err(failure) => {
-                problem = Some(problem_text(call.page_request.language, &extract_refusal(failure)?));
-            }
+            Err(failure) => problem = Some(problem_text(language, &extract_refusal(failure)?)),
         }
     }
     let state = result.iter().flat_map(|result| &result.attributes).find(|(name, _)| name == "State");
@@ -56,7 +54,7 @@ pub(super) async fn page(
     let help = language.say(msg::common_real_login_uses_up);
     let content = html! {
         @if let Some(result) = &result { (result_note(language, result)) }
-        @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
+        (alert(problem.as_deref()))
         (hidden_input("name", client.map_or(name, |client| client.as_str())))
         @if let Some((_, state)) = state { (hidden_input("state", state)) }
         (field("user", language.say(msg::common_username), "", None, &verbatim_input("user", call.params.text("user").unwrap_or_default())))
@@ -71,7 +69,7 @@ pub(super) async fn page(
         }
     };
     let title = say!(language, app_test_login_at_name, name);
-    Ok(task_page(ctx, &title, &Form { action: &url(name), csrf: &ctx.csrf }.wrap("question", &content)))
+    Ok(task_page(ctx, &title, &ctx.form(&url(name)).wrap("question", &content)))
 }
 
 fn result_note(language: Language, result: &proto::RadiusTrial) -> Html {

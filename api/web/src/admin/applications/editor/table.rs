@@ -15,8 +15,8 @@ use crate::admin::applications::labels::{kind_label, warning};
 use crate::admin::applications::oidc;
 use crate::admin::forms::Control::{self, Checkboxes, Choice, Date, Lines, List, Text};
 use crate::admin::forms::{Field, Group};
-use crate::components::GroupPicker;
 use crate::components::token::type_label;
+use crate::components::{GroupPicker, user_realms};
 
 pub(crate) struct Table<'a> {
     pub(crate) language: Language,
@@ -55,10 +55,6 @@ impl<'a> Table<'a> {
 
     pub(super) fn has_rules(&self) -> bool {
         self.kind() != ApplicationKind::Linotp
-    }
-
-    pub(super) fn realms(&self) -> impl Iterator<Item = &'a str> {
-        self.configuration.realms.keys().map(|realm| realm.as_str()).filter(|realm| *realm != ADMIN_REALM)
     }
 
     fn record(&self) -> Option<&'a ApplicationV1> {
@@ -121,7 +117,7 @@ impl<'a> Table<'a> {
             )
             .help(say(msg::app_without_group_all_users));
         let after = self.picker.suggestions(self.language, "known-groups", false);
-        let realms = Choice(self.realms().map(|realm| (realm, realm)).collect());
+        let realms = Choice(user_realms(self.configuration).map(|realm| (realm, realm)).collect());
         let fields = [
             Field::new("realm", say(msg::common_realm), realms).values(realm).main(),
             Field { suggestions: "known-groups", after, ..groups },
