@@ -1,7 +1,5 @@
 //! `/manage/settings`: displays and saves cluster-wide settings.
 
-use std::collections::BTreeMap;
-
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
@@ -14,25 +12,14 @@ use tessera_core::settings::{Group, Input, Spec, check, find, form, stored_key, 
 use tessera_texts::msg;
 
 use super::undo::{SavedChange, UndoRecord};
-use super::view::{CustomSetting, Row, SettingsPage, Tab};
+use super::view::{Problems, Row, SettingsPage, Tab};
 use crate::admin::context::AdminContext;
+use crate::admin::flash::session_csrf;
 use crate::admin::forms::Editor;
 use crate::components::{Tone, problem_text, url_encode};
 use crate::layout::{Notice, Section};
 
 const PAGE: &str = Tab::Settings.url();
-
-#[derive(Default)]
-struct Problems {
-    by_key: BTreeMap<String, String>,
-    new_setting: Option<String>,
-}
-
-impl Problems {
-    fn is_empty(&self) -> bool {
-        self.by_key.is_empty() && self.new_setting.is_none()
-    }
-}
 
 pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
     let (ctx, mut editor) = (AdminContext::open(&call, Section::Settings).await?, Editor::open(&call));
@@ -62,15 +49,11 @@ pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
 
 fn edited_fields(call: &Call, problems: &mut Problems) -> Vec<SettingChange> {
     let mut changes = Vec::new();
-    let fields: Vec<(String, String)> = call
-        .params
-        .iter()
-        .filter_map(|(name, original)| {
-            Some((name.strip_prefix("was:")?.to_owned(), normalize_newlines(original)))
-        })
-        .collect();
+
     let configuration = call.shared.node.configuration();
-    for (key, original) in fields {
+    for (name, original) in call.params.iter() {
+        let Some(key) = name.strip_prefix("was:").map(str::to_owned) else { continue };
+        let original = normalize_newlines(original);
         if call.params.is_set(&format!("drop:{key}")) {
             changes.push(SettingChange { key, expected: original, value: None });
             continue;
@@ -153,7 +136,7 @@ async fn apply_changes(call: &Call, editor: &Editor, changes: Vec<SettingChange>
         Submission { revision: None, ..editor.submission(ChangeSettings { changes }, records, false) };
     call.run_as_action("system/setConfig", submission).await?;
     let saved = UndoRecord { at: call.shared.node.store().now().seconds(), changes: steps };
-    let signed = saved.to_signed_string(call.session.as_ref().map_or("", |session| &session.claims.csrf));
+    let signed = saved.to_signed_string(session_csrf(call));
     Ok(see_other(&format!("{PAGE}?saved={}", url_encode(&signed))))
 }
 
@@ -202,21 +185,17 @@ async fn render_page(
     let language = ctx.language;
     let stored = call.run_as_action("system/getConfig", ListSettings).await?;
     let groups: Vec<(&'static Group, Vec<Row>)> = form::groups()
-        .map(|group| (group, group.settings.iter().map(|spec| row(spec, &stored, problems)).collect()))
+        .map(|group| (group, group.settings.iter().map(|spec| row(spec, &stored)).collect()))
         .collect();
     let is_listed = |key: &str| groups.iter().flat_map(|(_, rows)| rows).any(|row| row.key == key);
-    let others: Vec<CustomSetting> = stored
-        .iter()
-        .filter(|entry| !is_listed(&entry.key))
-        .map(|entry| custom_setting(entry, problems))
-        .collect();
+    let others: Vec<_> = stored.iter().filter(|entry| !is_listed(&entry.key)).collect();
     let now = call.shared.node.configuration().time_zone.wall_time(ctx.now);
     let query = call.params.text("q").unwrap_or_default().trim();
     let page = SettingsPage {
         query,
         groups: &groups,
         custom_settings: &others,
-        new_setting_error: problems.new_setting.as_deref(),
+        problems,
         local_time: &format!("{:02}:{:02}", now.hour, now.minute),
         may_write: ctx.has_right("system/write"),
         editor,
@@ -224,19 +203,19 @@ async fn render_page(
     if let ([only], false) = (page.matching_keys().as_slice(), call.page_request.is_fragment) {
         return Ok(see_other(&format!("{PAGE}#{}", url_encode(only))));
     }
-    let saved = last_saved(call).filter(|_| problems.is_empty());
-    let line = saved.as_ref().map(|saved| {
-        let configuration = call.shared.node.configuration();
-        let mut sentences = vec![saved.describe_change(language)];
-        sentences.extend(saved.changes.iter().filter_map(|change| change.warning(language, &configuration)));
-        let tone = if sentences.len() > 1 { Tone::Warn } else { Tone::Success };
-        (tone, sentences.join(" "), saved.render_undo(ctx, call))
-    });
-    let notice = line.as_ref().map(|(tone, text, undo)| Notice { tone: *tone, text, undo: undo.clone() });
-    Ok(ctx.page(Tab::Settings.name(language), &page.render(language), notice))
+    let (title, content) = (Tab::Settings.name(language), page.render(language));
+    let Some(saved) = last_saved(call).filter(|_| problems.is_empty()) else {
+        return Ok(ctx.page(title, &content, None));
+    };
+    let configuration = call.shared.node.configuration();
+    let mut sentences = vec![saved.describe_change(language)];
+    sentences.extend(saved.changes.iter().filter_map(|change| change.warning(language, &configuration)));
+    let tone = if sentences.len() > 1 { Tone::Warn } else { Tone::Success };
+    let notice = Notice { tone, text: &sentences.join(" "), undo: saved.render_undo(ctx, call) };
+    Ok(ctx.page(title, &content, Some(notice)))
 }
 
-fn row(spec: &'static Spec, listed: &[StoredSetting], problems: &Problems) -> Row {
+fn row(spec: &'static Spec, listed: &[StoredSetting]) -> Row {
     // If stored keys differ only in case, the server prefers the lowercase key, followed by the uppercase key.
     let rank = |entry: &&StoredSetting| {
         let prefix = entry.key.split("Challenge").next().unwrap_or_default();
@@ -256,20 +235,11 @@ fn row(spec: &'static Spec, listed: &[StoredSetting], problems: &Problems) -> Ro
         has_default,
         is_changed: has_secret || (has_default && before != default),
         value: before,
-        problem: problems.by_key.get(&key).cloned(),
+
         key,
         original_value: original,
         default,
         has_secret,
-    }
-}
-
-fn custom_setting(entry: &StoredSetting, problems: &Problems) -> CustomSetting {
-    CustomSetting {
-        key: entry.key.clone(),
-        original: entry.value.clone().unwrap_or_default(),
-        is_secret: entry.value.is_none(),
-        problem: problems.by_key.get(&entry.key).cloned(),
     }
 }
 
@@ -286,7 +256,7 @@ mod tests {
     }
 
     fn row_for(key: &str, entries: &[(&str, &str)]) -> Row {
-        row(form::field(key).unwrap(), &stored_settings(entries), &Problems::default())
+        row(form::field(key).unwrap(), &stored_settings(entries))
     }
 
     #[test]

@@ -4,18 +4,18 @@
 //! "Undo" button changes settings.
 
 use data_encoding::BASE64URL_NOPAD;
-use maud::Html;
+use maud::{Html, html};
 use percent_encoding::percent_decode_str;
 use tessera_api_http::call::Call;
 use tessera_core::configuration::Configuration;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
 use tessera_core::settings::organizations::organization_resolver;
 use tessera_core::settings::{check, form, stored_key};
-use tessera_texts::{Language, say};
+use tessera_texts::{Language, msg, say};
 
-use super::view::{render_undo, saved_message};
+use super::view::Tab;
 use crate::admin::context::AdminContext;
-use crate::components::url_encode;
+use crate::components::{hidden_input, url_encode};
 
 const UNDO_WINDOW_SECONDS: u64 = 60;
 /// If the encoded changes are longer than this, the URL carries only their keys.
@@ -82,18 +82,21 @@ impl UndoRecord {
     }
 
     pub(crate) fn describe_change(&self, language: Language) -> String {
-        let change = |step: &'_ SavedChange| {
-            let Some(spec) = form::field(&step.key) else {
-                return (step.key.clone(), step.values.clone());
-            };
-            let description = |text: &str| spec.display_value(language, &spec.field_value(text));
-            let values =
-                step.values.as_ref().map(|(before, after)| (description(before), description(after)));
-            (language.say(spec.name).to_owned(), values)
+        let name_of = |change: &SavedChange| match form::field(&change.key) {
+            Some(spec) => language.say(spec.name).to_owned(),
+            None => change.key.clone(),
         };
-        let changes: Vec<_> = self.changes.iter().map(change).collect();
-        let changes: Vec<_> = changes.iter().map(|(name, values)| (name.as_str(), values.clone())).collect();
-        saved_message(language, &changes)
+        let [only] = self.changes.as_slice() else {
+            let names: Vec<_> = self.changes.iter().map(name_of).collect();
+            return say!(language, settings_saved_names, names = names.join(" · "));
+        };
+        let name = name_of(only);
+        let Some((before, after)) = &only.values else { return say!(language, settings_name_saved, name) };
+        let [before, after] = [before, after].map(|text| match form::field(&only.key) {
+            Some(spec) => spec.display_value(language, &spec.field_value(text)),
+            None => text.clone(),
+        });
+        say!(language, settings_name_changed_from_before, name, before, after)
     }
 
     /// Renders the undo button while the change can still be undone.
@@ -106,7 +109,11 @@ impl UndoRecord {
         {
             return None;
         }
-        Some(render_undo(ctx.language, &ctx.csrf, call.params.text("saved").unwrap_or_default()))
+        let content = html! {
+            (hidden_input("saved", call.params.text("saved").unwrap_or_default()))
+            button.button.bare name="action" value="undo" { (ctx.say(msg::common_undo_label)) }
+        };
+        Some(ctx.form(Tab::Settings.url()).wrap("", &content))
     }
 }
 

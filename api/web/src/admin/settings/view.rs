@@ -1,7 +1,10 @@
 //! Renders the settings page and the tabs for related pages.
 
+use std::collections::BTreeMap;
+
 use maud::{Html, html};
 use tessera_core::decide::system::doctor::settings::{public_url_path, unreadable};
+use tessera_core::decide::system::settings::StoredSetting;
 use tessera_core::decision::Refusal;
 use tessera_core::settings::{
     Group, Input, Spec, ValueType, find, form, has_path, nearest_key, needs_plaintext,
@@ -11,7 +14,7 @@ use tessera_texts::{Language, msg, say};
 
 use crate::admin::forms::{Control, Editor, Field};
 use crate::admin::tokens::view::search;
-use crate::components::{Form, Note, Tone, hidden_input, url_encode};
+use crate::components::{Note, Tone, url_encode};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tab {
@@ -80,24 +83,26 @@ pub(crate) struct Row {
     /// False if the initial value differs from cluster to cluster.
     pub(crate) has_default: bool,
     pub(crate) has_secret: bool,
-    pub(crate) problem: Option<String>,
 }
 
-/// A setting that is not in the catalogue.
-#[derive(Clone, Debug)]
-pub(crate) struct CustomSetting {
-    pub(crate) key: String,
-    /// The stored value; empty for secrets.
-    pub(crate) original: String,
-    pub(crate) is_secret: bool,
-    pub(crate) problem: Option<String>,
+#[derive(Default)]
+pub(super) struct Problems {
+    pub(super) by_key: BTreeMap<String, String>,
+    pub(super) new_setting: Option<String>,
+}
+
+impl Problems {
+    pub(super) fn is_empty(&self) -> bool {
+        self.by_key.is_empty() && self.new_setting.is_none()
+    }
 }
 
 pub(crate) struct SettingsPage<'a> {
     pub(crate) query: &'a str,
     pub(crate) groups: &'a [(&'static Group, Vec<Row>)],
-    pub(crate) custom_settings: &'a [CustomSetting],
-    pub(crate) new_setting_error: Option<&'a str>,
+    /// The settings that are not in the catalogue.
+    pub(super) custom_settings: &'a [&'a StoredSetting],
+    pub(super) problems: &'a Problems,
     /// The current time in the configured zone, as `HH:MM`.
     pub(crate) local_time: &'a str,
     pub(crate) may_write: bool,
@@ -112,7 +117,7 @@ fn field_name(key: &str) -> String {
 impl SettingsPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Html {
         let hint = language.say(msg::settings_search_settings);
-        let has_focus = self.problems().is_empty() && self.may_write;
+        let has_focus = self.keys_with_problems().is_empty() && self.may_write;
         html! {
             div.work.person.settings {
                 div.head { h1 { (Tab::Settings.name(language)) } }
@@ -135,34 +140,30 @@ impl SettingsPage<'_> {
         self.groups.iter().flat_map(|(_, rows)| rows)
     }
 
-    fn problems(&self) -> Vec<&str> {
-        let spec = self.rows().filter(|row| row.problem.is_some()).map(|row| row.key.as_str());
-        let others = self
-            .custom_settings
-            .iter()
-            .filter(|setting| setting.problem.is_some())
-            .map(|setting| setting.key.as_str());
-        spec.chain(others).collect()
+    fn keys_with_problems(&self) -> Vec<&str> {
+        let keys =
+            self.rows().map(|row| &row.key).chain(self.custom_settings.iter().map(|setting| &setting.key));
+        keys.filter(|key| self.problem(key).is_some()).map(String::as_str).collect()
+    }
+
+    fn problem(&self, key: &str) -> Option<&str> {
+        self.problems.by_key.get(key).map(String::as_str)
     }
 
     fn error_summary(&self, language: Language) -> Html {
-        let problems = self.problems();
-        if problems.is_empty() && self.new_setting_error.is_none() {
+        let problems = self.keys_with_problems();
+        if problems.is_empty() && self.problems.new_setting.is_none() {
             return html! {};
         }
         let links = html! {
             @for key in &problems {
                 a href={ "#" (url_encode(key)) } { (form::field(key).map_or(*key, |spec| language.say(spec.name))) }
             }
-            @if self.new_setting_error.is_some() { a href="#new" { (language.say(msg::settings_new_setting)) } }
+            @if self.problems.new_setting.is_some() { a href="#new" { (language.say(msg::settings_new_setting)) } }
         };
-        let note = Note {
-            tone: Tone::Error,
-            title: language.say(msg::settings_changes_not_saved),
-            text: language.say(msg::settings_fix_these_fields_and),
-            buttons: Some(links),
-        };
-        html! { div role="alert" { (note.inline()) } }
+        let (title, text) =
+            (language.say(msg::settings_changes_not_saved), language.say(msg::settings_fix_these_fields_and));
+        html! { div role="alert" { (Note::new(Tone::Error, title, text).with_buttons(links).inline()) } }
     }
 
     pub(crate) fn matching_keys(&self) -> Vec<&str> {
@@ -220,7 +221,7 @@ impl SettingsPage<'_> {
                         @if group.id == "time" {
                             p.soft { (say!(language, settings_current_time_in_zone, local_time = self.local_time)) }
                         }
-                        @for row in rows { (row.render(self.editor)) }
+                        @for row in rows { (row.render(self.editor, self.problem(&row.key))) }
                     }
                 }
                 (self.custom_section(language))
@@ -244,13 +245,13 @@ impl SettingsPage<'_> {
                 p.soft {
                     (language.say(msg::settings_rarely_used_settings_and))
                 }
-                @for setting in self.custom_settings { (setting.render(self.editor)) }
+                @for setting in self.custom_settings { (custom_setting(self.editor, setting, self.problem(&setting.key))) }
                 @if self.may_write {
                     div.setting #new {
                         div {
                             label for="new-key" { (language.say(msg::settings_new_setting_name)) }
-                            (input("new-key", self.new_setting_error))
-                            @if let Some(problem) = self.new_setting_error { p.problem #new-key-problem { (problem) } }
+                            (input("new-key", self.problems.new_setting.as_deref()))
+                            @if let Some(problem) = &self.problems.new_setting { p.problem #new-key-problem { (problem) } }
                         }
                         div {
                             label for="new-value" { (language.say(msg::settings_value)) }
@@ -303,7 +304,7 @@ const fn secret_placeholder(language: Language, is_stored: bool) -> &'static str
 }
 
 impl Row {
-    fn render(&self, editor: &Editor) -> Html {
+    fn render(&self, editor: &Editor, problem: Option<&str>) -> Html {
         let language = editor.language;
         let (spec, name) = (self.spec, field_name(&self.key));
         let help = language.say(spec.help);
@@ -314,10 +315,10 @@ impl Row {
                     label for=(name) { (language.say(spec.name)) } " " span.code.soft { (self.key) }
                     @if !help.is_empty() { p.soft id={ (name) "-help" } { (help) } }
                     (stored_value_warning(language, &self.key, (!self.has_secret).then_some(&self.original_value)))
-                    @if let Some(problem) = &self.problem { p.problem id={ (name) "-problem" } { (problem) } }
+                    @if let Some(problem) = problem { p.problem id={ (name) "-problem" } { (problem) } }
                 }
                 div {
-                    (editor.input(&self.field(language, &name), self.problem.as_deref()))
+                    (editor.input(&self.field(language, &name), problem))
                     @if spec.input == Input::Zone {
                         // Omit the `Etc/GMT+1` style of name, whose sign is the opposite of what people expect.
                         datalist #zones { @for name in Zone::iana_names().filter(|name| !name.starts_with("Etc/")) { option value=(name) {} } }
@@ -360,50 +361,28 @@ impl Row {
     }
 }
 
-impl CustomSetting {
-    fn render(&self, editor: &Editor) -> Html {
-        let (language, name) = (editor.language, field_name(&self.key));
-        let control = match (self.is_secret, self.original.contains('\n')) {
-            (true, _) => Control::Secret,
-            (false, true) => Control::Lines,
-            (false, false) => Control::Text,
-        };
-        let field = Field {
-            placeholder: secret_placeholder(language, self.is_secret),
-            ..Field::new(&name, "", control).value(&self.original)
-        };
-        html! {
-            div.setting id=(self.key) {
-                div {
-                    label.code for=(name) { (self.key) }
-                    (stored_value_warning(language, &self.key, (!self.is_secret).then_some(&self.original)))
-                    @if let Some(problem) = &self.problem { p.problem id={ (name) "-problem" } { (problem) } }
-                }
-                div { (editor.input(&field, self.problem.as_deref())) (removal_checkbox(editor, &self.key)) }
-                (original_input(editor, &self.key, &self.original))
-            }
-        }
-    }
-}
-
-/// Returns the confirmation message for saved changes. Secret values are omitted.
-pub(crate) fn saved_message(language: Language, changes: &[(&str, Option<(String, String)>)]) -> String {
-    match changes {
-        [(name, Some((before, after)))] => {
-            say!(language, settings_name_changed_from_before, name, before, after)
-        }
-        [(name, None)] => say!(language, settings_name_saved, name),
-        several => {
-            let names: Vec<&str> = several.iter().map(|(name, _)| *name).collect();
-            say!(language, settings_saved_names, names = names.join(" · "))
-        }
-    }
-}
-
-pub(crate) fn render_undo(language: Language, csrf: &str, saved: &str) -> Html {
-    let content = html! {
-        (hidden_input("saved", saved))
-        button.button.bare name="action" value="undo" { (language.say(msg::common_undo_label)) }
+fn custom_setting(
+    editor: &Editor,
+    StoredSetting { key, value }: &StoredSetting,
+    problem: Option<&str>,
+) -> Html {
+    let (language, name, original) = (editor.language, field_name(key), value.as_deref().unwrap_or_default());
+    let control = match value {
+        None => Control::Secret,
+        Some(text) if text.contains('\n') => Control::Lines,
+        Some(_) => Control::Text,
     };
-    Form { action: Tab::Settings.url(), csrf }.wrap("", &content)
+    let placeholder = secret_placeholder(language, value.is_none());
+    let field = Field { placeholder, ..Field::new(&name, "", control).value(original) };
+    html! {
+        div.setting id=(key) {
+            div {
+                label.code for=(name) { (key) }
+                (stored_value_warning(language, key, value.as_deref()))
+                @if let Some(problem) = problem { p.problem id={ (name) "-problem" } { (problem) } }
+            }
+            div { (editor.input(&field, problem)) (removal_checkbox(editor, key)) }
+            (original_input(editor, key, original))
+        }
+    }
 }
