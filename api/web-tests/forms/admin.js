@@ -270,7 +270,7 @@ export function adminForms(cluster, fixtures) {
       meanwhile: (id) => addPolicy(id),
     },
     "undo a setting": {
-      source: "admin/settings/view.rs", given: () => call("/system/setConfig", { DefaultMaxFailCount: "10" }), at: () => "settings",
+      source: "admin/settings/undo.rs", given: () => call("/system/setConfig", { DefaultMaxFailCount: "10" }), at: () => "settings",
       prepare: (page) => page.locator("[name='set:DefaultMaxFailCount']").fill("77"), via: ["Save"], press: "Undo", says: /from 77 to 10/,
       holds: async () => (await setting("DefaultMaxFailCount")) === "10", meanwhile: () => call("/system/setConfig", { DefaultMaxFailCount: "8" }),
     },
@@ -313,18 +313,18 @@ export function adminForms(cluster, fixtures) {
     },
     "hide the checklist": { source: "admin/dashboard/checklist.rs", at: () => "", press: "Hide", says: "Dashboard", storesNothing: true },
 
-    "take a snapshot": onCluster("nodes/view.rs", "Take a snapshot", { says: "is taking a snapshot" }),
-    "compare the nodes": onCluster("integrity/view.rs", "Compare now", { says: "have the same data" }),
-    "invite a node": onCluster("add_node/view.rs", "Show commands", {
+    "take a snapshot": onCluster("nodes.rs", "Take a snapshot", { says: "is taking a snapshot" }),
+    "compare the nodes": onCluster("integrity.rs", "Compare now", { says: "have the same data" }),
+    "invite a node": onCluster("add_node.rs", "Show commands", {
       at: () => "cluster/add", fields: (id) => ({ host: `${id}.example.com` }), invalid: { host: "no host" }, says: /tessera/, issuesAnew: true,
     }),
-    "download a backup": onCluster("dialogs.rs", "Download backup", {
+    "download a backup": onCluster("backup.rs", "Download backup", {
       at: () => "cluster?ask=backup", fields: () => ({ passphrase: NEW_PASSWORD, again: NEW_PASSWORD }), invalid: { again: "something else" }, downloads: true,
     }),
-    "withdraw a node's invitation": onCluster("nodes/view.rs", "Cancel join", {
+    "withdraw a node's invitation": onCluster("joining.rs", "Cancel join", {
       given: (id) => call("/cluster/token", { host: `${id}.example.com` }), says: /remov/, again: /./,
     }),
-    "rotate the cluster key": onCluster("keys/view.rs", /^Activate key/, {
+    "rotate the cluster key": onCluster("keys.rs", /^Activate key/, {
       async given() {
         execFileSync(process.env.TESSERA_BIN, ["key", "add", join(cluster.dir, "nodes/cluster.key")], { stdio: "ignore" });
         const page = () => cluster.fetch(`${cluster.nodes[0].http}/manage/cluster/keys`, { headers: { Cookie: cluster.cookieHeader } });
@@ -332,7 +332,7 @@ export function adminForms(cluster, fixtures) {
       },
       at: () => "cluster/keys", says: "is now active",
     }),
-    "remove a node": onCluster("dialogs.rs", "Remove permanently", {
+    "remove a node": onCluster("handler.rs", "Remove permanently", {
       at: () => `cluster?ask=remove&node=${cluster.nodes[1].id}`, says: "is being removed", issuesAnew: true,
       settle: () => waitUntil("the node is gone", async () => (await call("/cluster/status")).nodes.length === 2),
     }),

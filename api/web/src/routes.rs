@@ -97,43 +97,19 @@ fn add_configuration_routes(table: RouteTable) -> RouteTable {
 
 fn add_cluster_and_policy_routes(table: RouteTable) -> RouteTable {
     use Methods::{Any, Get, Post};
+    use cluster::{BACKUP, KEYS, MAINTENANCE, MEMBERS, READ};
 
     table
-        .add_page(
-            "/manage/cluster",
-            Get,
-            requires_action_local(&cluster::READ),
-            admin::cluster::handler::page,
-        )
-        .add_page(
-            "/manage/cluster/add",
-            Get,
-            requires_action_local(&cluster::MEMBERS),
-            add_node::handler::page,
-        )
-        .add_page(
-            "/manage/cluster/token",
-            Post,
-            requires_action(&cluster::MEMBERS),
-            add_node::handler::invite,
-        )
-        .add_page("/manage/cluster/remove", Post, requires_action(&cluster::MEMBERS), actions::remove)
-        .add_page(
-            "/manage/cluster/transfer",
-            Post,
-            requires_action(&cluster::MEMBERS),
-            actions::transfer_leadership,
-        )
-        .add_page("/manage/cluster/snapshot", Post, requires_action(&cluster::MAINTENANCE), actions::snapshot)
-        .add_page(
-            "/manage/cluster/compare",
-            Post,
-            requires_action(&cluster::MAINTENANCE),
-            actions::compare_node_data,
-        )
-        .add_page("/manage/cluster/backup", Post, requires_action(&cluster::BACKUP), backup::download)
-        .add_page("/manage/cluster/keys", Get, requires_action(&cluster::KEYS), keys::handler::page)
-        .add_page("/manage/cluster/keys/rotate", Post, requires_action(&cluster::KEYS), keys::handler::rotate)
+        .add_page("/manage/cluster", Get, requires_action_local(&READ), admin::cluster::handler::page)
+        .add_page("/manage/cluster/add", Get, requires_action_local(&MEMBERS), add_node::page)
+        .add_page("/manage/cluster/token", Post, requires_action(&MEMBERS), add_node::invite)
+        .add_page("/manage/cluster/remove", Post, requires_action(&MEMBERS), actions::remove)
+        .add_page("/manage/cluster/transfer", Post, requires_action(&MEMBERS), actions::transfer_leadership)
+        .add_page("/manage/cluster/snapshot", Post, requires_action(&MAINTENANCE), actions::snapshot)
+        .add_page("/manage/cluster/compare", Post, requires_action(&MAINTENANCE), actions::compare_node_data)
+        .add_page("/manage/cluster/backup", Post, requires_action(&BACKUP), backup::download)
+        .add_page("/manage/cluster/keys", Get, requires_action(&KEYS), keys::page)
+        .add_page("/manage/cluster/keys/rotate", Post, requires_action(&KEYS), keys::rotate)
         .add_page("/manage/policies", Get, requires_action(&access::READ), admin::policies::handler::list)
         .add_admin_page("/manage/policies/new", Any, admin::policies::handler::new)
         .add_admin_page("/manage/policies/import", Any, admin::policies::import::page)

@@ -41,11 +41,8 @@ pub(crate) async fn transfer_leadership(call: Call) -> Result<Reply, Failure> {
 /// `POST /manage/cluster/snapshot`: triggers a snapshot on a node.
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
-    call.run_as_action(
-        "cluster/snapshot",
-        AuditClusterCommand { description: "snapshot ordered".to_owned() },
-    )
-    .await?;
+    let request = AuditClusterCommand { description: "snapshot ordered".to_owned() };
+    call.run_as_action("cluster/snapshot", request).await?;
     let started = call.shared.node.store().trigger_snapshot_on(node).await;
     let started = started.map_err(|error| Refusal::Unavailable(error.to_string().into()).into());
     report_result(&call, started, "snapshot", node).await
@@ -55,22 +52,15 @@ pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn compare_node_data(call: Call) -> Result<Reply, Failure> {
     let comparisons =
         call.shared.node.store().compare_states(COMPARE_TIMEOUT).await.map_err(RunError::from)?;
-    let (mut results, mut unreachable) = (Vec::new(), 0);
-    for state in comparisons {
-        match state.checkpoint {
-            Some(_) => results.push(state.equal),
-            None => unreachable += 1,
-        }
-    }
+    let (reached, unreachable): (Vec<_>, Vec<_>) =
+        comparisons.into_iter().partition(|state| state.checkpoint.is_some());
     // On a mismatch, redirect to the cluster page, which shows which nodes have diverged.
-    if results.contains(&false) {
+    if reached.iter().any(|state| !state.equal) {
         return Ok(see_other(PAGE));
     }
-    let subject = match unreachable {
-        0 => call.page_request.language.say(msg::cluster_all_nodes),
-        _ => call.page_request.language.say(msg::cluster_all_reachable_nodes),
-    };
-    Ok(Flash::new("compare", subject).redirect_to(&call, PAGE))
+    let subject =
+        if unreachable.is_empty() { msg::cluster_all_nodes } else { msg::cluster_all_reachable_nodes };
+    Ok(Flash::new("compare", call.page_request.language.say(subject)).redirect_to(&call, PAGE))
 }
 
 /// Redirects with a flash message on success, or renders the page with the error.

@@ -14,7 +14,7 @@ use tessera_texts::{msg, say};
 
 use super::PAGE;
 use crate::admin::context::AdminContext;
-use crate::components::{Form, field};
+use crate::components::field;
 use crate::layout::Section;
 
 const OCTET_STREAM: HeaderValue = HeaderValue::from_static("application/octet-stream");
@@ -39,7 +39,7 @@ pub(super) fn passphrase_form(ctx: &AdminContext, problem: Option<&str>) -> Repl
             p.measure {
                 (language.say(msg::cluster_backup_contains_all_tokens))
             }
-            (Form { action: "/manage/cluster/backup", csrf: &ctx.csrf }.wrap("question narrow-form", &form))
+            (ctx.form("/manage/cluster/backup").wrap("question narrow-form", &form))
             details {
                 summary { (language.say(msg::cluster_scheduled_backups_and_restore)) }
                 pre.command tabindex="0" { code {

@@ -16,7 +16,7 @@ use tessera_texts::{msg, say};
 use super::{PAGE, backup, integrity, joining, load, nodes, offers, quorum, warnings};
 use crate::admin::context::AdminContext;
 use crate::admin::health_cache::HealthCache;
-use crate::components::{Form, Icon, Tone, button, cancel_button, hidden_input};
+use crate::components::{Icon, Tone, button, cancel_button, hidden_input};
 use crate::layout::{Notice, Section};
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
@@ -109,7 +109,7 @@ async fn confirm_removal(call: &Call) -> Result<Reply, Failure> {
                 @let url = format!("{}{PAGE}", other.api_url);
                 p.measure { (language.say(msg::cluster_connected_node_after_removing)) a href=(url) { (url) } "." }
             }
-            (Form { action: "/manage/cluster/remove", csrf: &ctx.csrf }.wrap("question", &form))
+            (ctx.form("/manage/cluster/remove").wrap("question", &form))
         }
     };
     Ok(ctx.page(language.say(msg::cluster_remove_node), &content, None))

@@ -12,7 +12,7 @@ use tessera_texts::{Language, msg, say, text};
 
 use super::offers;
 use crate::admin::context::AdminContext;
-use crate::components::{Form, StatusStyle};
+use crate::components::StatusStyle;
 
 /// Audit log entries verified per batch.
 const BATCH_SIZE: usize = 20_000;
@@ -75,7 +75,7 @@ fn consistency(call: &Call, ctx: &AdminContext, members: &Members) -> Html {
         @else if node.store().status().checkpoint.is_none() { (language.say(msg::cluster_not_compared_yet)) }
         @else { (say!(language, cluster_yes_compared_every_count, count = minutes.max(1))) }
         @if !is_single && offers(ctx, members, "cluster/maintenance") {
-            (Form { action: "/manage/cluster/compare", csrf: &ctx.csrf }.wrap("act", &compare))
+            (ctx.form("/manage/cluster/compare").wrap("act", &compare))
         }
     }
 }

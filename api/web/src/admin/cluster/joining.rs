@@ -7,7 +7,7 @@ use tessera_node::Members;
 use tessera_texts::{msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::{Form, hidden_input};
+use crate::components::hidden_input;
 
 /// Returns `None` once the node is a voter, has been removed or has an expired join token.
 pub(super) fn card(
@@ -52,7 +52,7 @@ pub(super) fn waiting(ctx: &AdminContext, node: u64, expiry: Option<UnixMillis>,
                     @else { (language.say(msg::cluster_one_initial_nodes_start)) }
                 }
             }
-            @if may_cancel { (Form { action: "/manage/cluster/remove", csrf: &ctx.csrf }.wrap("buttons", &cancel)) }
+            @if may_cancel { (ctx.form("/manage/cluster/remove").wrap("buttons", &cancel)) }
         }
     }
 }

@@ -8,7 +8,7 @@ use tessera_texts::{Label, Language, msg, say};
 
 use super::{offers, unreachable_voters};
 use crate::admin::context::AdminContext;
-use crate::components::{Form, Icon, StatusStyle, hidden_input};
+use crate::components::{Icon, StatusStyle, hidden_input};
 
 /// A node is shown as in sync if it is fewer than this many log entries behind. Some lag is normal under load.
 const SYNC_LAG_THRESHOLD: u64 = 100;
@@ -81,7 +81,7 @@ fn menu(ctx: &AdminContext, members: &Members, node: &NodeStatus, condition: &Me
     let may_snapshot = offers(ctx, members, "cluster/maintenance") && node.reachable;
     let action = |action: &str, text: Label| {
         let fields = html! { (hidden_input("node", &id)) button.button.bare { (language.say(text)) } };
-        Form { action, csrf: &ctx.csrf }.wrap("", &fields)
+        ctx.form(action).wrap("", &fields)
     };
     html! {
         @if may_change || may_snapshot {
