@@ -27,21 +27,21 @@ export function portalForms(cluster, fixtures) {
       given: undefined, says: "Add this account", storesNothing: true, issuesAnew: true,
       at: async (id) => (await cluster.call("/admin/invite", { user: id, realm: REALM, type: "totp", pin: PIN, send: "false" })).link.replace(/^.*?\/\/[^/]*/, ""),
     }),
-    "try a login": anonymous("selfservice/test_login/view.rs", "/auth/index", "Check", {
+    "try a login": anonymous("selfservice/test_login.rs", "/auth/index", "Check", {
       fields: (id) => ({ user: id, pass: PIN + code(id, 0) }), says: "Login successful", holds: tokenHas("LinOtp.Count", 1), issuesAnew: true,
     }),
-    "start a test": signedIn("home/view.rs", "", /^Test/, { says: "Code", storesNothing: true }),
-    "enter a code": signedIn("second_factor/view.rs", "try/ID", "Confirm", {
+    "start a test": signedIn("home.rs", "", /^Test/, { says: "Code", storesNothing: true }),
+    "enter a code": signedIn("second_factor.rs", "try/ID", "Confirm", {
       ...wrongCode, says: "Test successful", holds: tokenHas("LinOtp.Count", 2), again: /Incorrect code/,
     }),
-    "add an email address": signedIn("enroll/view.rs", "new/email", "Set up", {
+    "add an email address": signedIn("enroll.rs", "new/email", "Set up", {
       fields: (id) => ({ typed: `${id}@example.com` }), says: "Finish setting up", holds: tokenCount(2), issuesAnew: true,
     }),
     "get recovery codes": signedIn("layout.rs", "new/tan", "Show my codes", { says: "not be shown again", holds: tokenCount(2), issuesAnew: true }),
     "renew a pairing code": signedIn("setup_view.rs", "new", /expired/, {
       via: [/^Push/], says: "Set up your phone", holds: tokenCount(2), issuesAnew: true,
     }),
-    "start a setup over": signedIn("token/view.rs", "new", "Start over", {
+    "start a setup over": signedIn("token.rs", "new", "Start over", {
       async prepare(page) {
         await page.getByRole("button", { name: /^Authenticator/ }).click();
         await page.waitForURL(/\/try\//);
@@ -49,25 +49,25 @@ export function portalForms(cluster, fixtures) {
       },
       says: "Add this account", holds: tokenCount(2), issuesAnew: true,
     }),
-    "rename a method": signedIn("token/view.rs", "tokens/ID", "Save", {
+    "rename a method": signedIn("token.rs", "tokens/ID", "Save", {
       fields: () => ({ description: "blue key" }), optional: { description: "blue key" }, mayBeEmpty: true, read: (id) => fixtures.token(id),
       says: /saved|renamed/i, holds: tokenHas("LinOtp.TokenDesc", "blue key"),
     }),
-    "set an mOTP app's PIN": signedIn("token/view.rs", "tokens/mID", "Set PIN", {
+    "set an mOTP app's PIN": signedIn("token.rs", "tokens/mID", "Set PIN", {
       given: async (id) => [await addToken(id), await fixtures.enroll("motp", `m${id}`, id)], fields: () => ({ pin: "9021" }), says: /PIN has been/, storesNothing: true,
     }),
     "disable a method": signedIn("layout.rs", "tokens/ID?ask=disable", /^Disable/, { says: /disabled/i, holds: tokenHas("LinOtp.Isactive", false) }),
     "delete a method": signedIn("layout.rs", "tokens/ID?ask=delete", /^Delete/, { says: /deleted/i, holds: tokenCount(0), again: /not found/ }),
     "change the PIN": signedIn("pin.rs", "pin", "Save", { ...newPin, invalid: { again: "1" }, says: "Your PIN has been changed" }),
-    "report a lost phone": signedIn("troubleshooting/view.rs", "lost", /^Disable the selected/, {
+    "report a lost phone": signedIn("troubleshooting.rs", "lost", /^Disable the selected/, {
       says: "No one can sign in with these methods", holds: tokenHas("LinOtp.Isactive", false),
     }),
-    "move to a new phone": signedIn("troubleshooting/view.rs", "moved", /^Set up/, {
+    "move to a new phone": signedIn("troubleshooting.rs", "moved", /^Set up/, {
       given: async (id) => [await addToken(id), await fixtures.enroll("totp", `TOTP${id}`, id)],
       prepare: (page) => page.locator("main [type=checkbox]").first().check(), says: "Add this account", holds: tokenCount(3), issuesAnew: true,
     }),
-    "replace a lost phone": { source: "selfservice/troubleshooting/view.rs", testedIn: "dead-ends.test.js" },
-    "resync a method": signedIn("troubleshooting/view.rs", "refused", "Resync", {
+    "replace a lost phone": { source: "selfservice/troubleshooting.rs", testedIn: "dead-ends.test.js" },
+    "resync a method": signedIn("troubleshooting.rs", "refused", "Resync", {
       fields: (id) => ({ otp: code(id, 50), second: code(id, 51) }), invalid: { second: "12345" }, says: "back in sync",
       holds: tokenHas("LinOtp.Count", 52), again: /./,
     }),

@@ -40,7 +40,7 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         .add_admin_page("/manage/checklist", Post, admin::dashboard::handler::checklist_action)
         .add_admin_page("/manage/self-service", Any, admin::self_enrollment::page)
         .add_admin_page("/manage/tokens", Any, admin::tokens::handler::list)
-        .add_admin_page("/manage/tokens/new", Any, admin::enroll::handler::enroll)
+        .add_admin_page("/manage/tokens/new", Any, admin::enroll::enroll)
         .add_admin_page("/manage/tokens/{serial}", Any, admin::tokens::handler::detail_page)
         .add_admin_page("/manage/users/{realm}/{login}", Any, admin::users::handler::detail_page)
         .add_admin_page("/manage/users", Get, admin::user_list::handler::list)
@@ -140,9 +140,9 @@ fn add_selfservice_routes(mut table: RouteTable) -> RouteTable {
 
     // Omit the test login pages if `/validate/check` is disabled, because they would bypass that setting.
     if !table.shared.settings.is_disabled("/validate/check") {
-        table = selfservice::test_login::handler::PATHS.iter().fold(table, |table, path| {
-            table.add_page(path, Any, Open, selfservice::test_login::handler::page)
-        });
+        table = selfservice::test_login::PATHS
+            .iter()
+            .fold(table, |table, path| table.add_page(path, Any, Open, selfservice::test_login::page));
     }
     // Enrollment links need these routes even when LinOTP's app replaces the portal.
     let table = table
@@ -167,13 +167,13 @@ fn add_selfservice_routes(mut table: RouteTable) -> RouteTable {
     table
         .add_page("/selfservice/login", Any, Open, first_step::login)
         .add_page("/selfservice/confirm", Any, User, second_step::confirm)
-        .add_page("/selfservice/", Get, User, selfservice::home::handler::home)
-        .add_page("/selfservice/new", Get, User, selfservice::enroll::handler::type_picker)
-        .add_page("/selfservice/new/{type}", Any, User, selfservice::enroll::handler::enroll_type)
-        .add_page("/selfservice/tokens/{serial}", Any, User, selfservice::token::handler::detail_page)
-        .add_page("/selfservice/lost", Any, User, selfservice::troubleshooting::handler::lost_phone)
-        .add_page("/selfservice/moved", Any, User, selfservice::troubleshooting::handler::new_phone)
-        .add_page("/selfservice/refused", Any, User, selfservice::troubleshooting::handler::resync)
-        .add_page("/selfservice/pin", Any, User, selfservice::troubleshooting::handler::pin)
-        .add_page("/selfservice/history", Get, User, selfservice::activity::handler::page)
+        .add_page("/selfservice/", Get, User, selfservice::home::home)
+        .add_page("/selfservice/new", Get, User, selfservice::enroll::type_picker)
+        .add_page("/selfservice/new/{type}", Any, User, selfservice::enroll::enroll_type)
+        .add_page("/selfservice/tokens/{serial}", Any, User, selfservice::token::detail_page)
+        .add_page("/selfservice/lost", Any, User, selfservice::troubleshooting::lost_phone)
+        .add_page("/selfservice/moved", Any, User, selfservice::troubleshooting::new_phone)
+        .add_page("/selfservice/refused", Any, User, selfservice::troubleshooting::resync)
+        .add_page("/selfservice/pin", Any, User, selfservice::pin::page)
+        .add_page("/selfservice/history", Get, User, selfservice::activity::page)
 }

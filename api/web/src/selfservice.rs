@@ -15,7 +15,7 @@ pub(crate) mod home;
 mod instructions;
 pub(crate) mod layout;
 pub(crate) mod linotp_app;
-mod pin;
+pub(crate) mod pin;
 pub(crate) mod second_factor;
 mod setup_view;
 pub(crate) mod test_login;

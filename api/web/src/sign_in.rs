@@ -6,7 +6,6 @@
 //!
 //! [`crate::flow::Flow`] holds what differs: the addresses, and the session in which a step is decided.
 
-mod finish;
 pub(crate) mod first_step;
 mod methods;
 pub(crate) mod second_step;

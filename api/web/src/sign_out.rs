@@ -8,7 +8,7 @@ use tessera_core::decide::oidc::request::Exit;
 use tessera_core::decide::oidc::sign_out::{OidcSignOut, SignOutStep};
 
 use crate::flow::{oidc_url, read_request};
-use crate::oidc::view;
+use crate::oidc;
 use crate::selfservice::application_exit::leave;
 use crate::selfservice::context::public_page;
 use crate::selfservice::layout::Viewer;
@@ -40,14 +40,14 @@ pub(crate) async fn for_client(call: Call) -> Result<Reply, Failure> {
             Ok(SignOutStep::Confirm { login }) => {
                 let csrf = &call.sign_out_token().unwrap_or_default();
                 return public_page(&call, &|viewer, _| {
-                    view::sign_out(Viewer { csrf, ..viewer }, &login, &address)
+                    oidc::sign_out(Viewer { csrf, ..viewer }, &login, &address)
                 })
                 .await;
             }
-            Ok(SignOutStep::NotFound) => public_page(&call, &|viewer, _| view::no_session(viewer)).await?,
+            Ok(SignOutStep::NotFound) => public_page(&call, &|viewer, _| oidc::no_session(viewer)).await?,
             Ok(SignOutStep::Done { location: Some(location) }) => see_other(&location),
             Ok(SignOutStep::Done { location: None }) => {
-                public_page(&call, &|viewer, _| view::signed_out(viewer)).await?
+                public_page(&call, &|viewer, _| oidc::signed_out(viewer)).await?
             }
         };
     Ok(call.without_session_cookies(reply))

@@ -2,8 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::page_request::Area;
-use tessera_api_http::reply::{Reply, see_other, web_page};
+use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::selfservice_cookie::UserCookie;
 use tessera_core::decide::selfservice::account::{Account, OwnToken, ShowAccount};
 use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
@@ -12,9 +11,8 @@ use tessera_core::record::SessionStage;
 use tessera_texts::Language;
 
 use super::form_error::FormError;
-use super::layout::{HOME, Navigation, PortalLayout, PortalPage, Viewer};
-use crate::brand::Brand;
-use crate::flow::Flow;
+use super::layout::{HOME, PortalLayout, PortalPage, Viewer};
+use crate::flow::{Flow, NO_SESSION};
 
 pub(crate) struct PortalContext {
     pub(crate) account: Box<Account>,
@@ -41,9 +39,7 @@ impl PortalContext {
             SessionStage::Password if stage != SessionStage::Password => {
                 Err(refusal_to_failure(Refusal::StepUpRequired))
             }
-            SessionStage::Invited if stage != SessionStage::Invited => {
-                Err(refusal_to_failure(Refusal::NoSession))
-            }
+            SessionStage::Invited if stage != SessionStage::Invited => Err(NO_SESSION),
             SessionStage::Password | SessionStage::Invited | SessionStage::Complete => {
                 let csrf = call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
                 Ok(Self { account, language: call.page_request.language, flow: flow.clone(), csrf })
@@ -77,11 +73,9 @@ impl PortalContext {
     }
 
     pub(crate) fn page(&self, call: &Call, content: &PortalPage) -> Reply {
-        let layout = PortalLayout {
-            is_signed_in: self.account.stage == SessionStage::Complete && matches!(self.flow, Flow::Portal),
-            ..portal_layout(call, &self.account.login_page)
-        };
-        web_page(layout.page(self.viewer(), content))
+        let is_signed_in = self.account.stage == SessionStage::Complete && matches!(self.flow, Flow::Portal);
+        PortalLayout { is_signed_in, ..PortalLayout::new(call, &self.account.login_page) }
+            .page(self.viewer(), content)
     }
 }
 
@@ -90,33 +84,13 @@ pub(crate) fn find_token<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t
     found.ok_or_else(|| refusal_to_failure(Refusal::UnknownSerial(serial.to_owned())))
 }
 
-pub(crate) fn portal_layout<'a>(call: &'a Call, login_page: &'a LoginPageInfo) -> PortalLayout<'a> {
-    let configuration = call.shared.node.configuration();
-    let area = call.page_request.area;
-    PortalLayout {
-        brand: Brand::load(&configuration),
-        zone: call.page_request.display_zone(&configuration).label(call.shared.node.store().now()),
-        site: login_page.site.as_deref().unwrap_or("Tessera"),
-        flash: call.params.text("did").filter(|_| area == Area::Portal).unwrap_or_default(),
-        navigation: match area {
-            Area::Portal => Navigation::Portal,
-            Area::Oidc => Navigation::Oidc,
-            Area::Admin => Navigation::None,
-        },
-        footer: login_page.footer.as_deref(),
-        legal_notice: login_page.imprint.as_deref(),
-        privacy: login_page.privacy_notice.as_deref(),
-        ..PortalLayout::default()
-    }
-}
-
 /// Renders a page that needs no session.
 pub(crate) async fn public_page(
     call: &Call,
     content: &(dyn Fn(Viewer<'_>, &LoginPageInfo) -> PortalPage + Sync),
 ) -> Result<Reply, Failure> {
     let (login_page, viewer) = (call.run(GetLoginPageInfo).await?, Viewer::anonymous(call, &Flow::Portal));
-    Ok(web_page(portal_layout(call, &login_page).page(viewer, &content(viewer, &login_page))))
+    Ok(PortalLayout::new(call, &login_page).page(viewer, &content(viewer, &login_page)))
 }
 
 /// Returns the submitted action, or an empty string unless the request is a POST.
@@ -130,7 +104,7 @@ pub(super) fn redirect_home(action_name: &str) -> Reply {
 }
 
 /// Wraps a refusal without writing an audit log entry.
-pub(super) const fn refusal_to_failure(refusal: Refusal) -> Failure {
+const fn refusal_to_failure(refusal: Refusal) -> Failure {
     Failure::Refused { refusal, id: 1 }
 }
 
@@ -139,29 +113,21 @@ pub(super) fn require_allowed(is_allowed: bool) -> Result<(), Failure> {
 }
 
 /// Converts a failure into a form error, or passes it on to the error page.
+#[expect(clippy::wildcard_enum_match_arm, reason = "other refusals are shown with their own text")]
 pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
     let Failure::Refused { refusal, .. } = &failure else { return Err(failure) };
-    if matches!(
-        refusal,
+    match refusal {
         Refusal::NoSession
-            | Refusal::StepUpRequired
-            | Refusal::OtherFactorRequired(_)
-            | Refusal::NotAllowed(_)
-    ) {
-        Err(failure)
-    } else if matches!(refusal, Refusal::Unavailable(_)) {
-        Ok(FormError::Outage)
-    } else if matches!(refusal, Refusal::InvalidPin(_)) {
-        Ok(FormError::InvalidPin)
-    } else if matches!(refusal, Refusal::QuotaExceeded(_)) {
-        Ok(FormError::RateLimited)
-    } else if matches!(
-        refusal,
-        Refusal::TooManyTokens(_) | Refusal::TooManyTokensOfType(_) | Refusal::RealmFull(_)
-    ) {
-        Ok(FormError::TooManyTokens)
-    } else {
-        Ok(FormError::Other(refusal.into()))
+        | Refusal::StepUpRequired
+        | Refusal::OtherFactorRequired(_)
+        | Refusal::NotAllowed(_) => Err(failure),
+        Refusal::Unavailable(_) => Ok(FormError::Outage),
+        Refusal::InvalidPin(_) => Ok(FormError::InvalidPin),
+        Refusal::QuotaExceeded(_) => Ok(FormError::RateLimited),
+        Refusal::TooManyTokens(_) | Refusal::TooManyTokensOfType(_) | Refusal::RealmFull(_) => {
+            Ok(FormError::TooManyTokens)
+        }
+        _ => Ok(FormError::Other(refusal.into())),
     }
 }
 

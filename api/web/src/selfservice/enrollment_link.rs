@@ -12,10 +12,11 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 use tessera_texts::{msg, say};
 
-use super::context::{self, PortalContext, public_page};
-use super::layout::{PortalPage, Viewer};
+use super::context::{PortalContext, public_page};
+use super::layout::{PortalPage, Viewer, helpdesk};
 use super::verify_token::{resume_url, setup_page};
 use crate::components::hidden_input;
+use crate::flow::NO_SESSION;
 
 const LINK_AUDIT_ACTION: &str = "userservice/link";
 
@@ -32,7 +33,8 @@ pub(crate) async fn link(mut call: Call) -> Result<Reply, Failure> {
     };
     if let Err(Failure::Refused { refusal: Refusal::NoSession, .. }) = page {
         return public_page(&call, &|viewer, login_page| {
-            invalid_link_page(viewer, login_page.helpdesk.as_deref())
+            let lead = viewer.say(msg::portal_link_expired_or_already);
+            PortalPage::narrow(viewer.say(msg::portal_link_no_longer_valid), lead, helpdesk(login_page))
         })
         .await;
     }
@@ -42,7 +44,7 @@ pub(crate) async fn link(mut call: Call) -> Result<Reply, Failure> {
 async fn landing_page(call: &Call, credential: SessionCredential) -> Result<Reply, Failure> {
     let account = call.run_as_action(LINK_AUDIT_ACTION, InSession(credential.clone(), ShowAccount)).await?;
     if account.tokens.is_empty() {
-        return Err(context::refusal_to_failure(Refusal::NoSession));
+        return Err(NO_SESSION);
     }
     public_page(call, &|viewer, _| {
         enrollment_link_page(viewer, &account.user.login, credential.secret.expose())
@@ -61,7 +63,7 @@ async fn redeem(call: &mut Call, credential: SessionCredential) -> Result<Reply,
 pub(crate) async fn ready_page(call: Call) -> Result<Reply, Failure> {
     let portal = match call.user_session() {
         Some(_) => PortalContext::open_at_stage(&call, SessionStage::Invited).await,
-        None => Err(context::refusal_to_failure(Refusal::NoSession)),
+        None => Err(NO_SESSION),
     };
     if let Err(Failure::Refused { refusal: Refusal::NoSession, .. }) = portal {
         return public_page(&call, &|viewer, _| ready_view(viewer, html! {})).await;
@@ -90,13 +92,6 @@ fn enrollment_link_page(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPag
     let content = html! { (hidden_input("key", key)) button.button.main.wide { (viewer.say(msg::portal_get_started)) } };
     let title = viewer.say(msg::portal_set_up_sign_in);
     PortalPage::narrow(title, &lead, viewer.form("/selfservice/link", "follow", "card form-card", &content))
-}
-
-/// Renders the page for a used, expired or invalid link.
-fn invalid_link_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
-    let lead = viewer.say(msg::portal_link_expired_or_already);
-    let body = html! { @if let Some(contact) = contact { p.card.form-card { (contact) } } };
-    PortalPage::narrow(viewer.say(msg::portal_link_no_longer_valid), lead, body)
 }
 
 fn ready_view(viewer: Viewer<'_>, next_steps: Html) -> PortalPage {

@@ -2,6 +2,8 @@
 
 use maud::{Html, html};
 use tessera_api_http::call::Call;
+use tessera_api_http::page_request::Area;
+use tessera_api_http::reply::{Reply, web_page};
 use tessera_core::decide::selfservice::login_page::LoginPageInfo;
 use tessera_texts::{Label, Language, msg};
 
@@ -99,44 +101,36 @@ impl PortalPage {
     }
 }
 
-#[derive(Clone, Debug, Default)]
 pub(crate) struct PortalLayout<'a> {
-    pub(crate) brand: Brand,
-    /// The name of the time zone that the page's times are in.
-    pub(crate) zone: String,
-    pub(crate) site: &'a str,
+    pub(crate) call: &'a Call,
+    pub(crate) info: &'a LoginPageInfo,
     pub(crate) is_signed_in: bool,
-    /// A keyword that selects one of the predefined flash messages.
-    pub(crate) flash: &'a str,
-    pub(crate) footer: Option<&'a str>,
-    pub(crate) legal_notice: Option<&'a str>,
-    pub(crate) privacy: Option<&'a str>,
-    pub(crate) navigation: Navigation,
+    /// Whether the page has no links around its content.
+    pub(crate) is_bare: bool,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Navigation {
-    #[default]
-    Portal,
-    /// Only the footer. Nothing points to the portal, which may be disabled.
-    Oidc,
-    None,
-}
+impl<'a> PortalLayout<'a> {
+    pub(crate) fn new(call: &'a Call, info: &'a LoginPageInfo) -> Self {
+        Self { call, info, is_signed_in: false, is_bare: call.page_request.area == Area::Admin }
+    }
 
-impl PortalLayout<'_> {
-    pub(crate) fn page(&self, viewer: Viewer<'_>, content: &PortalPage) -> String {
-        let is_portal = self.navigation == Navigation::Portal;
+    pub(crate) fn page(&self, viewer: Viewer<'_>, content: &PortalPage) -> Reply {
+        let brand = Brand::load(&self.call.shared.node.configuration());
+        let site = self.info.site.as_deref().unwrap_or("Tessera");
+        // An application's pages do not point to the portal, which may be disabled.
+        let is_portal = !self.is_bare && self.call.page_request.area == Area::Portal;
+        let flash = self.call.params.text("did").filter(|_| is_portal).and_then(flash_message);
         let is_secret = content.layout == Layout::Secret;
         let body = html! {
             header {
-                a.brand href=[is_portal.then_some(HOME)] { (self.brand.logo()) (self.site) }
+                a.brand href=[is_portal.then_some(HOME)] { (brand.logo()) (site) }
                 @if is_portal { a.button.round href="/selfservice/help" target=[is_secret.then_some("_blank")] aria-label=(viewer.say(msg::portal_help)) { (Icon::Question) } }
                 @if is_portal && !viewer.csrf.is_empty() { (viewer.button("/selfservice/logout", "leave", "", viewer.say(msg::common_sign_out))) }
             }
             main #main tabindex="-1" {
-                (self.brand.banner())
+                (brand.banner())
                 div.narrow[content.layout == Layout::Narrow] {
-                    @if let Some(text) = flash_message(viewer, self.flash) { p.note.good.done role="status" { (Icon::Check) span { (text) } } }
+                    @if let Some(text) = flash { p.note.good.done role="status" { (Icon::Check) span { (viewer.say(text)) } } }
                     @if self.is_signed_in && content.layout != Layout::Home {
                         p.back { a href=(HOME) { (Icon::Left) (viewer.say(msg::portal_sign_in_methods_label)) } }
                     }
@@ -145,44 +139,44 @@ impl PortalLayout<'_> {
                     (content.body)
                 }
             }
-            @if self.navigation != Navigation::None { (self.footer(viewer, is_secret)) }
+            @if !self.is_bare { (self.footer(viewer, is_secret)) }
         };
-        document(viewer.language, &self.brand, &content.title, self.site, "calm in-portal", &body)
+        web_page(document(viewer.language, &brand, &content.title, site, "calm in-portal", &body))
     }
 
     fn footer(&self, viewer: Viewer<'_>, is_secret: bool) -> Html {
-        let action =
-            if self.navigation == Navigation::Oidc { "/oidc/language" } else { "/selfservice/language" };
+        let (request, node) = (&self.call.page_request, &self.call.shared.node);
+        let action = if request.area == Area::Oidc { "/oidc/language" } else { "/selfservice/language" };
         let links = [
-            (self.privacy, viewer.say(msg::portal_privacy)),
-            (self.legal_notice, viewer.say(msg::portal_legal_notice)),
+            (&self.info.privacy_notice, msg::portal_privacy),
+            (&self.info.imprint, msg::portal_legal_notice),
         ];
         html! {
             footer {
                 @if !is_secret {
                     form method="post" action=(action) { (other_languages(viewer.language, "plain link")) }
                 }
-                @for (address, name) in links { @if let Some(address) = address { a href=(address) target=[is_secret.then_some("_blank")] { (name) } } }
-                @if self.is_signed_in { (zone_note(viewer.language, &self.zone)) }
-                @if let Some(text) = self.footer { span { (text) } }
+                @for (address, name) in links { @if let Some(address) = address { a href=(address) target=[is_secret.then_some("_blank")] { (viewer.say(name)) } } }
+                @if self.is_signed_in { (zone_note(viewer.language, &request.display_zone(&node.configuration()).label(node.store().now()))) }
+                @if let Some(text) = &self.info.footer { span { (text) } }
             }
         }
     }
 }
 
-fn flash_message(viewer: Viewer<'_>, completed_action: &str) -> Option<&'static str> {
+fn flash_message(completed_action: &str) -> Option<Label> {
     Some(match completed_action {
-        "add" => viewer.say(msg::portal_setup_complete_can_now),
-        "try" => viewer.say(msg::portal_test_successful),
-        "disable" => viewer.say(msg::portal_sign_in_method_disabled_sentence),
-        "enable" => viewer.say(msg::portal_sign_in_method_enabled_sentence),
-        "reset" => viewer.say(msg::portal_sign_in_method_unlocked_sentence),
-        "delete" => viewer.say(msg::portal_sign_in_method_deleted),
-        "unassign" => viewer.say(msg::portal_sign_in_method_unassigned),
-        "rename" => viewer.say(msg::portal_name_saved),
-        "pin" => viewer.say(msg::portal_pin_been_changed),
-        "resync" => viewer.say(msg::portal_codes_back_in_sync),
-        "leave" => viewer.say(msg::portal_signed_out),
+        "add" => msg::portal_setup_complete_can_now,
+        "try" => msg::portal_test_successful,
+        "disable" => msg::portal_sign_in_method_disabled_sentence,
+        "enable" => msg::portal_sign_in_method_enabled_sentence,
+        "reset" => msg::portal_sign_in_method_unlocked_sentence,
+        "delete" => msg::portal_sign_in_method_deleted,
+        "unassign" => msg::portal_sign_in_method_unassigned,
+        "rename" => msg::portal_name_saved,
+        "pin" => msg::portal_pin_been_changed,
+        "resync" => msg::portal_codes_back_in_sync,
+        "leave" => msg::portal_signed_out,
         _ => return None,
     })
 }

@@ -1,9 +1,14 @@
-//! Renders PIN requirements and the form for changing the PIN.
+//! The requirements for a PIN, and the page that changes it.
 
 use maud::{Html, html};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 use tessera_texts::{msg, say};
 
+use super::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use super::form_error::{FormError, error_note};
 use super::layout::{PortalPage, Viewer};
 use crate::components::field;
@@ -46,19 +51,33 @@ pub(crate) fn pin_input_field(rule: &PinRule, viewer: Viewer<'_>, label: &str, h
     field("pin", label, &describe(rule, viewer), None, &input)
 }
 
-pub(crate) fn render(rule: &PinRule, viewer: Viewer<'_>, problem: Option<&FormError>) -> PortalPage {
+/// `ANY /selfservice/pin`.
+pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
+    let portal = PortalContext::open(&call).await?;
+    require_allowed(portal.account.pin_rule.is_some())?;
+    portal.require_recent_mfa()?;
+    let [pin, confirmation] = ["pin", "again"].map(|name| call.params.take_secret(name).unwrap_or_default());
+    let problem = match form_action(&call).as_str() {
+        "pin" if pin != confirmation => Some(FormError::PinMismatch),
+        "pin" => {
+            let request = ChangeToken { serial: None, change: Change::AllPins(pin) };
+            match call.run_in_session("setpin", request).await {
+                Ok(is_set) => return require_allowed(is_set).map(|()| redirect_home("pin")),
+                Err(failure) => Some(form_error(failure)?),
+            }
+        }
+        _ => None,
+    };
+    let (viewer, rule) = (portal.viewer(), &portal.account.pin_rule.clone().unwrap_or_default());
     let again =
         html! { input.input #again type="password" name="again" autocomplete="new-password" required; };
     let content = html! {
-        (error_note(viewer, problem))
+        (error_note(viewer, problem.as_ref()))
         (pin_input_field(rule, viewer, viewer.say(msg::common_new_pin), true))
         (field("again", viewer.say(msg::portal_confirm_pin), "", None, &again))
         button.button.main.wide { (viewer.say(msg::common_save)) }
     };
     let lead = viewer.say(msg::portal_pin_applies_all_sign);
-    PortalPage::narrow(
-        viewer.say(msg::portal_change_pin),
-        lead,
-        viewer.form("/selfservice/pin", "pin", "card form-card", &content),
-    )
+    let form = viewer.form("/selfservice/pin", "pin", "card form-card", &content);
+    Ok(portal.page(&call, &PortalPage::narrow(viewer.say(msg::portal_change_pin), lead, form)))
 }

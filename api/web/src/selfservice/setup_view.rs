@@ -1,80 +1,70 @@
 //! Renders what a new token shows only once: its QR code or its recovery codes.
 
 use maud::{Html, html};
+use tessera_api_http::reply::svg_uri;
 use tessera_texts::msg;
 
+use super::layout::{Layout, PortalPage, Viewer};
+use super::second_factor::FactorForm;
 use crate::components::{Icon, authenticator, token};
-use crate::selfservice::layout::{Layout, PortalPage, Viewer};
-use crate::selfservice::second_factor::view::FactorForm;
 
-/// The page that shows the enrollment QR code. This is the only time that the code is shown.
-#[derive(Clone, Copy)]
-// Does not implement `Debug`, because it contains a token seed.
-pub(crate) struct ScanPage<'a> {
-    /// The QR code as a `data:` URL.
-    pub(crate) image: &'a str,
-    /// The QR code's content, offered as a link for use on the phone itself.
-    pub(crate) url: &'a str,
-    /// The key for manual entry; empty for apps that use pairing.
-    pub(crate) key: &'a str,
-    pub(crate) is_replacement: bool,
-    pub(crate) factor_form: &'a FactorForm,
-}
-
-impl ScanPage<'_> {
-    pub(crate) fn render(&self, viewer: Viewer<'_>) -> PortalPage {
-        let app_hint = authenticator::suitable_apps(viewer.language, self.url);
-        let image = html! { img.qr src=(self.image) alt=(viewer.say(msg::common_qr_code)); };
-        let renew = html! { button.plain.link { (viewer.say(msg::portal_code_expired_get_new)) } };
-        let body = html! {
-            ol.steps data-address=(self.factor_form.address) {
-                li.card.step {
-                    div.text {
-                        h2 { (viewer.say(msg::portal_add_account_authenticator_app)) }
-                        p.soft { (app_hint) " " span.far { (viewer.say(msg::portal_tap_add_or_in)) } }
-                        @if !self.key.is_empty() {
-                            details data-secret {
-                                summary { (viewer.say(msg::common_cant_scan_code)) }
-                                p { (viewer.say(msg::portal_type_key_into_app)) span.code { (self.key) } }
-                                (authenticator::manual_settings(viewer.language, self.url))
-                            }
-                        }
-                    }
-                    div.scan data-secret {
-                        // This page is probably open on the old phone, whose app must not get the account.
-                        @if self.is_replacement {
-                            p.near { (viewer.say(msg::portal_scan_with_new_phone)) }
-                            (image)
-                            a.button.wide.near href=(self.url) { (viewer.say(msg::portal_my_new_phone_open)) }
-                        } @else {
-                            a.button.main.wide.near href=(self.url) { (viewer.say(msg::portal_open_app)) }
-                            p.soft.small.near { (viewer.say(msg::portal_or_scan_with_another)) }
-                            (image)
+/// Renders the enrollment QR code of `url`. This is the only time that the code is shown.
+pub(crate) fn scan_page(
+    viewer: Viewer<'_>,
+    url: &str,
+    is_replacement: bool,
+    factor_form: &FactorForm,
+) -> PortalPage {
+    // Apps that use pairing have no key for manual entry.
+    let key = token::format_secret(url);
+    let app_hint = authenticator::suitable_apps(viewer.language, url);
+    let image = html! { img.qr src=(svg_uri(url)) alt=(viewer.say(msg::common_qr_code)); };
+    let renew = html! { button.plain.link { (viewer.say(msg::portal_code_expired_get_new)) } };
+    let body = html! {
+        ol.steps data-address=(factor_form.address) {
+            li.card.step {
+                div.text {
+                    h2 { (viewer.say(msg::portal_add_account_authenticator_app)) }
+                    p.soft { (app_hint) " " span.far { (viewer.say(msg::portal_tap_add_or_in)) } }
+                    @if !key.is_empty() {
+                        details data-secret {
+                            summary { (viewer.say(msg::common_cant_scan_code)) }
+                            p { (viewer.say(msg::portal_type_key_into_app)) span.code { (key) } }
+                            (authenticator::manual_settings(viewer.language, url))
                         }
                     }
                 }
-                li.card.step { div.text {
-                    h2 { (if self.key.is_empty() { viewer.say(msg::portal_approve_request_on_phone) }
-                        else { viewer.say(msg::portal_enter_code_from_app) }) }
-                    @if authenticator::is_privacyidea_link(self.url) { p.soft { (authenticator::refresh_hint(viewer.language)) } }
-                    (self.factor_form.render(viewer, "main"))
-                } }
+                div.scan data-secret {
+                    // This page is probably open on the old phone, whose app must not get the account.
+                    @if is_replacement {
+                        p.near { (viewer.say(msg::portal_scan_with_new_phone)) }
+                        (image)
+                        a.button.wide.near href=(url) { (viewer.say(msg::portal_my_new_phone_open)) }
+                    } @else {
+                        a.button.main.wide.near href=(url) { (viewer.say(msg::portal_open_app)) }
+                        p.soft.small.near { (viewer.say(msg::portal_or_scan_with_another)) }
+                        (image)
+                    }
+                }
             }
-            p.soft.small.after {
-                (viewer.say(msg::portal_phone_activated_once_complete))
-                @if self.is_replacement { " " (viewer.say(msg::portal_old_phone_will_then)) }
-            }
-            // Unlike a key, a pairing code expires.
-            @if self.key.is_empty() { div.else { (viewer.form(&self.factor_form.address, "renew", "", &renew)) } }
-            (viewer.other_method_link())
-        };
-        let title = if self.is_replacement {
-            viewer.say(msg::portal_set_up_new_phone)
-        } else {
-            viewer.say(msg::portal_set_up_phone)
-        };
-        PortalPage::new(Layout::Secret, title, viewer.say(msg::portal_two_steps_about_minute), body)
-    }
+            li.card.step { div.text {
+                h2 { (if key.is_empty() { viewer.say(msg::portal_approve_request_on_phone) }
+                    else { viewer.say(msg::portal_enter_code_from_app) }) }
+                @if authenticator::is_privacyidea_link(url) { p.soft { (authenticator::refresh_hint(viewer.language)) } }
+                (factor_form.render(viewer, "main"))
+            } }
+        }
+        p.soft.small.after {
+            (viewer.say(msg::portal_phone_activated_once_complete))
+            @if is_replacement { " " (viewer.say(msg::portal_old_phone_will_then)) }
+        }
+        // Unlike a key, a pairing code expires.
+        @if key.is_empty() { div.else { (viewer.form(&factor_form.address, "renew", "", &renew)) } }
+        (viewer.other_method_link())
+    };
+    let title =
+        viewer.say(if is_replacement { msg::portal_set_up_new_phone } else { msg::portal_set_up_phone });
+    PortalPage::new(Layout::Secret, title, viewer.say(msg::portal_two_steps_about_minute), body)
 }
 
 /// `next` is the page that follows.

@@ -2,7 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, svg_uri};
+use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decide::oidc::setup::FinishSetup;
 use tessera_core::decide::selfservice::account::OwnToken;
@@ -12,15 +12,13 @@ use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::EnrollmentDetail;
 
+use super::application_exit::proceed;
 use super::context::{PortalContext, form_action, form_error, redirect_home};
 use super::form_error::FormError;
 use super::layout::HOME;
-use super::second_factor::handler::{Step, can_drift, is_unpaired, run_step};
-use super::second_factor::view::FactorInput;
-use super::setup_view::{ScanPage, before_application, recovery_codes};
-use crate::components::token;
+use super::second_factor::{FactorInput, Step, can_drift, is_unpaired, run_step};
+use super::setup_view::{before_application, recovery_codes, scan_page};
 use crate::flow::{Flow, NO_SESSION, OIDC_AUDIT_ACTION};
-use crate::selfservice::application_exit::proceed;
 
 pub(crate) const READY: &str = "/selfservice/ready";
 
@@ -75,11 +73,8 @@ pub(crate) async fn continue_setup(
     };
     let token = portal.token(token.row.serial.as_str())?;
     let may_renew = token.is_pending && (can_drift(token) || is_unpaired(token));
-    let content = portal.token_card(call, token).verify_page(
-        portal.viewer(),
-        &portal.factor_form(call, token, open, problem),
-        may_renew,
-    );
+    let prompt = portal.factor_form(call, token, open, problem);
+    let content = portal.token_card(call, token).verify_page(portal.viewer(), &prompt, may_renew);
     Ok(portal.page(call, &content).outcome(outcome))
 }
 
@@ -150,13 +145,5 @@ pub(crate) async fn setup_page(
         }
     }
     let Some(url) = url else { return continue_setup(call, &portal, token, "ask").await };
-    let (image, key) = (svg_uri(url), token::format_secret(url));
-    let page = ScanPage {
-        image: &image,
-        url,
-        key: &key,
-        is_replacement: token.is_replacement,
-        factor_form: &prompt,
-    };
-    Ok(portal.page(call, &page.render(viewer)))
+    Ok(portal.page(call, &scan_page(viewer, url, token.is_replacement, &prompt)))
 }

@@ -7,7 +7,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::Area;
 use tessera_api_http::params::Params;
-use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, web_page};
+use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_api_http::selfservice_cookie::UserCookie;
 use tessera_core::decide::admin_sign_in::{AdminPasskeySignIn, passkey_challenge};
 use tessera_core::decide::admins::mfa::{FirstFactor, SecondFactor, SecondFactorResult};
@@ -24,17 +24,16 @@ use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::user::RealmName;
 use tessera_texts::{msg, say};
 
-use super::finish::start_admin_session;
-use super::second_step;
+use super::second_step::{self, start_admin_session};
 use super::view::PasswordStep;
 use crate::components::url_encode;
 use crate::flow::{ADMIN_AUDIT_ACTION, Flow, OIDC_AUDIT_ACTION, PasswordProof, read_request};
-use crate::oidc::view::SignInView;
+use crate::oidc::SignInView;
 use crate::selfservice::application_exit::{leave, proceed};
-use crate::selfservice::context::{PortalContext, next_url, portal_layout};
+use crate::selfservice::context::{PortalContext, next_url};
 use crate::selfservice::enroll;
 use crate::selfservice::form_error::FormError;
-use crate::selfservice::layout::{HOME, PortalPage, Viewer};
+use crate::selfservice::layout::{HOME, PortalLayout, PortalPage, Viewer};
 use crate::selfservice::verify_token::READY;
 
 /// The next page, or why the form has to be filled in again.
@@ -150,7 +149,7 @@ async fn enter_portal(call: &mut Call, credentials: Credentials) -> Result<Attem
     let reply = if stage == SessionStage::Complete {
         let account = PortalContext::open(call).await?.account;
         if account.tokens.is_empty() && !account.needs_step_up && account.may_add(TokenType::Totp) {
-            enroll::handler::begin(call, TokenType::Totp.name(), Vec::new()).await?
+            enroll::begin(call, TokenType::Totp.name(), Vec::new()).await?
         } else {
             see_other(next_url(call))
         }
@@ -256,7 +255,8 @@ fn application_form(call: &Call, flow: &Flow, sign_in: &SignInPage, error: Optio
     let (viewer, name) = (Viewer::anonymous(call, flow), sign_in.application.title());
     if let Some(login) = &sign_in.denied_login {
         let content = SignInView { viewer, sign_in }.no_access(login);
-        return web_page(portal_layout(call, &sign_in.login_page).page(viewer, &content))
+        return PortalLayout::new(call, &sign_in.login_page)
+            .page(viewer, &content)
             .status(StatusCode::FORBIDDEN)
             .outcome(ReplyOutcome::Rejected);
     }
@@ -264,17 +264,12 @@ fn application_form(call: &Call, flow: &Flow, sign_in: &SignInPage, error: Optio
         let csrf = &call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
         let viewer = Viewer { csrf, ..viewer };
         let content = SignInView { viewer, sign_in }.continue_as(login);
-        return web_page(portal_layout(call, &sign_in.login_page).page(viewer, &content));
+        return PortalLayout::new(call, &sign_in.login_page).page(viewer, &content);
     }
     let title = say!(viewer.language, sign_in_sign_in_name, name);
     let login = sign_in.login_hint.as_deref().unwrap_or_default();
-    render(
-        call,
-        flow,
-        &sign_in.login_page,
-        Some(title),
-        PasswordStep { login, error, ..PasswordStep::default() },
-    )
+    let step = PasswordStep { login, error, ..PasswordStep::default() };
+    render(call, flow, &sign_in.login_page, Some(title), step)
 }
 
 /// Completes the form from the site's settings. A `title` replaces the portal's own heading.
@@ -302,7 +297,7 @@ fn render(
         None => step.render(viewer),
     };
     content.body = html! { (content.body) (still_signed_in(call, viewer)) };
-    web_page(portal_layout(call, info).page(viewer, &content))
+    PortalLayout::new(call, info).page(viewer, &content)
 }
 
 /// A sign-in form suggests that nobody is signed in, so it says if someone is.

@@ -9,9 +9,7 @@ use super::view::MfaStep;
 use crate::flow::Flow;
 use crate::selfservice::context::PortalContext;
 use crate::selfservice::form_error::FormError;
-use crate::selfservice::second_factor;
-use crate::selfservice::second_factor::handler::{OpenChallenge, can_drift};
-use crate::selfservice::second_factor::view::{FactorForm, FactorInput};
+use crate::selfservice::second_factor::{self, FactorForm, FactorInput, OpenChallenge, can_drift};
 
 pub(super) fn has_method(portal: &PortalContext) -> bool {
     portal.account.is_verified_upstream || !usable_methods(portal).is_empty()
@@ -55,7 +53,7 @@ pub(super) fn mfa_step<'a>(
         several if several.iter().any(|token| token.needs_pin) => {
             Some(generic_form(FactorInput::with_pin(call)))
         }
-        several => Some(generic_form(FactorInput::Code(second_factor::handler::common_otp_length(several)))),
+        several => Some(generic_form(FactorInput::Code(second_factor::common_otp_length(several)))),
     };
     tokens.retain(|token| {
         !code_tokens.iter().chain(&preferred).any(|listed| listed.row.serial == token.row.serial)

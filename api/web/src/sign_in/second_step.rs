@@ -2,10 +2,12 @@
 
 use http::StatusCode;
 use maud::html;
+use tessera_api_http::auth::jwt::Claims;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
 use tessera_core::decide::oidc::authorize::ShowSignIn;
+use tessera_core::decide::oidc::browser::BrowserSessions;
 use tessera_core::decide::oidc::request::BrowserRequest;
 use tessera_core::decide::oidc::sign_in::Progress;
 use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
@@ -13,21 +15,17 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 use tessera_texts::msg;
 
-use super::finish::start_admin_session;
 use super::methods::{has_method, mfa_step};
 use super::view::MfaStep;
 use crate::components::url_encode;
 use crate::flow::{Flow, NO_SESSION, oidc_url, with_query};
-use crate::oidc::view as oidc_view;
-use crate::oidc::view::{NoMethod, SignInView};
+use crate::oidc::{SignInView, not_pending};
 use crate::selfservice::application_exit::{leave, proceed};
 use crate::selfservice::context::{PortalContext, find_token, form_action, next_url, public_page};
 use crate::selfservice::enroll;
 use crate::selfservice::form_error::FormError;
 use crate::selfservice::layout::HOME;
-use crate::selfservice::second_factor::handler::{
-    OpenChallenge, Step, has_open_challenge, is_unpaired, run_step,
-};
+use crate::selfservice::second_factor::{OpenChallenge, Step, has_open_challenge, is_unpaired, run_step};
 
 /// `ANY /selfservice/confirm` and `/oidc/confirm`.
 pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
@@ -43,7 +41,7 @@ pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
         return Ok(see_other(&format!("{restart}&expired=true")).outcome(ReplyOutcome::Refused));
     }
     // The back button leads here. A redirect would send the client a second code for a request that it has finished.
-    public_page(&call, &|viewer, _| oidc_view::not_pending(viewer, &restart)).await
+    public_page(&call, &|viewer, _| not_pending(viewer, &restart)).await
 }
 
 /// Shows the page, or runs the action that one of its forms has sent.
@@ -85,8 +83,7 @@ pub(super) async fn run(call: &mut Call, flow: &Flow) -> Result<Reply, Failure> 
 
 /// Leads to where the user was going. The parameter `then` names a token type that they want to set up.
 async fn go_on(call: &mut Call, flow: &Flow, progress: Progress) -> Result<Reply, Failure> {
-    let then =
-        call.params.get_owned("then").filter(|code| enroll::view::ENROLLABLE_TYPES.contains(&code.as_str()));
+    let then = call.params.get_owned("then").filter(|code| enroll::ENROLLABLE_TYPES.contains(&code.as_str()));
     match (flow, &progress.session, then) {
         (Flow::Admin { next, password }, ..) => {
             let mut claims = password.as_ref().ok_or(NO_SESSION)?.claims.clone();
@@ -94,9 +91,9 @@ async fn go_on(call: &mut Call, flow: &Flow, progress: Progress) -> Result<Reply
             start_admin_session(call, &claims, next).await
         }
         (Flow::Oidc(request), ..) => proceed(call, request, progress).await,
-        (_, None, Some(code)) if enroll::view::needs_no_input(&code) => {
+        (_, None, Some(code)) if enroll::needs_no_input(&code) => {
             let replaces = Vec::from_iter(call.params.get_owned("replaces"));
-            enroll::handler::begin(call, &code, replaces).await
+            enroll::begin(call, &code, replaces).await
         }
         (Flow::Setup(_), _, Some(code)) => Ok(see_other(&flow.url(&format!("new/{code}")))),
         (Flow::Setup(request), _, None) => Ok(see_other(&oidc_url("confirm", request))),
@@ -163,15 +160,11 @@ async fn application_page(
         (setup.account.stage == SessionStage::Complete && !setup.account.needs_step_up) || has_method(setup)
     };
     let offers = setup.as_ref().filter(is_reachable).map(|setup| (setup.viewer(), setup.enrollable_types()));
-    let page = NoMethod {
-        login,
-        offers: offers
-            .filter(|(_, types)| !types.is_empty())
-            .map(|(viewer, types)| enroll::view::type_list(viewer, &types)),
-        has_invitation: portal.account.has_invitation,
-        links_to_portal: setup.is_some_and(|setup| !setup.account.second_factors.is_empty()),
+    let has_factors = setup.as_ref().is_some_and(|setup| !setup.account.second_factors.is_empty());
+    let mut content = match offers.filter(|(_, types)| !types.is_empty()) {
+        Some((viewer, types)) => view.setup_offers(login, &enroll::type_list(viewer, &types)),
+        None => view.no_method(&portal.account, has_factors),
     };
-    let mut content = view.no_method(&page);
     content.body = html! { @if step.minutes_locked.is_some() { div.block { (step.lock_note(portal.viewer())) } } (content.body) };
     Ok(portal.page(call, &content))
 }
@@ -191,4 +184,17 @@ pub(crate) async fn poll(call: Call) -> Result<Reply, Failure> {
         result => result?,
     };
     Ok(Reply::empty(if is_pending { StatusCode::NO_CONTENT } else { StatusCode::OK }, ReplyOutcome::Ok))
+}
+
+/// Starts an administrator's session at the end of their sign-in.
+///
+/// Also ends the session whose cookie the new one overwrites, because no sign-out could find it later.
+pub(super) async fn start_admin_session(call: &Call, claims: &Claims, next: &str) -> Result<Reply, Failure> {
+    let reply = call.begin_admin_session(claims, |_| see_other(next)).await?;
+    // A repeated last step yields the same session again.
+    let admin = call.browser_sessions().admin.filter(|(_, previous)| previous.id != claims.jti);
+    if admin.is_some() {
+        call.run_as_action("admin/logout", BrowserSessions { admin, ..BrowserSessions::default() }).await?;
+    }
+    Ok(reply)
 }

@@ -22,7 +22,7 @@ pub(crate) async fn confirm(call: Call) -> Result<Reply, Failure> {
 
 /// `ANY /selfservice/setup/new/{type}`.
 pub(crate) async fn enroll_type(call: Call) -> Result<Reply, Failure> {
-    within_sign_in(call, enroll::handler::enroll_type).await
+    within_sign_in(call, enroll::enroll_type).await
 }
 
 /// `ANY /selfservice/setup/try/{serial}`.

@@ -8,8 +8,8 @@ use tessera_texts::{msg, say};
 use crate::components::{Icon, dropdown, field, hidden_input};
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::{HOME, PortalPage, Viewer, invitation_note};
-use crate::selfservice::second_factor::view::{FactorForm, passkey_errors};
-use crate::selfservice::token::view::TokenCard;
+use crate::selfservice::second_factor::{FactorForm, passkey_errors};
+use crate::selfservice::token::TokenCard;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct PasswordStep<'a> {
