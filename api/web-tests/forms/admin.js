@@ -337,7 +337,7 @@ export function adminForms(cluster, fixtures) {
       settle: () => waitUntil("the node is gone", async () => (await call("/cluster/status")).nodes.length === 2),
     }),
     "sign in": { source: "sign_in/view.rs", testedIn: "sign-in.test.js" },
-    "sign out": { source: "layout.rs", testedIn: "cluster.test.js" },
-    "choose a language": { source: "layout.rs", at: () => "", press: "Deutsch", says: "Abmelden", storesNothing: true, settle: (_, page) => page.context().clearCookies({ name: /lang/ }) },
+    "sign out": { source: "admin/layout.rs", testedIn: "cluster.test.js" },
+    "choose a language": { source: "admin/layout.rs", at: () => "", press: "Deutsch", says: "Abmelden", storesNothing: true, settle: (_, page) => page.context().clearCookies({ name: /lang/ }) },
   };
 }

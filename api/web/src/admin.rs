@@ -19,6 +19,7 @@ mod flash;
 mod forms;
 mod health_cache;
 pub(crate) mod invitations;
+mod layout;
 pub(crate) mod leavers;
 pub(crate) mod policies;
 pub(crate) mod protection;

@@ -1,15 +1,20 @@
 //! Applies the organization's logo, accent colour and banner to the pages.
 
-pub(crate) mod handler;
 mod palette;
 
+use http::StatusCode;
+use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, HeaderValue};
 use maud::{Html, html};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::configuration::Configuration;
 use tessera_core::settings::branding::accent::Colour;
+use tessera_core::settings::branding::logo::Logo;
 use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY};
 use tessera_core::text::percent::url_encode;
 
-use crate::assets::STYLES;
+use crate::assets::{STYLES, cache_control};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Brand {
@@ -22,7 +27,7 @@ impl Brand {
     pub(crate) fn load(configuration: &Configuration) -> Self {
         let setting = |key| configuration.settings.text(key).filter(|value| !value.trim().is_empty());
         Self {
-            logo_version: setting(LOGO_KEY).map(handler::logo_version),
+            logo_version: setting(LOGO_KEY).map(logo_version),
             accent: setting(ACCENT_KEY).and_then(Colour::parse),
             banner: setting(BANNER_KEY).map(str::to_owned),
         }
@@ -59,4 +64,31 @@ impl Brand {
     pub(crate) fn banner(&self) -> Html {
         html! { @if let Some(text) = &self.banner { p.site-banner { (text) } } }
     }
+}
+
+/// An SVG file can contain scripts, which must not run if the logo is opened as a page.
+const LOGO_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; sandbox";
+
+fn logo_version(data_url: &str) -> String {
+    format!("{:08x}", crc32fast::hash(data_url.as_bytes()))
+}
+
+/// `GET /static/logo`.
+pub(crate) async fn logo(call: Call) -> Result<Reply, Failure> {
+    let configuration = call.shared.node.configuration();
+    let data_url = configuration.settings.text(LOGO_KEY).unwrap_or_default();
+    let Ok(logo) = Logo::from_data_url(data_url) else {
+        return Ok(Reply::empty(StatusCode::NO_CONTENT, ReplyOutcome::Ok));
+    };
+    Ok(Reply::new(HeaderValue::from_static(logo.media_type), logo.bytes)
+        .header(CONTENT_SECURITY_POLICY, HeaderValue::from_static(LOGO_POLICY))
+        .header(CONTENT_DISPOSITION, HeaderValue::from_static("attachment"))
+        .header(CACHE_CONTROL, cache_control(&call, &logo_version(data_url))))
+}
+
+/// `GET /static/accent.css`. The colour is taken from the URL, so that even a lagging node returns the same styles.
+pub(crate) async fn accent(call: Call) -> Result<Reply, Failure> {
+    let styles = call.params.text("colour").and_then(Colour::parse).map(palette::stylesheet);
+    Ok(Reply::new(HeaderValue::from_static(STYLES.media_type), styles.unwrap_or_default())
+        .header(CACHE_CONTROL, cache_control(&call, &STYLES.version)))
 }

@@ -12,7 +12,7 @@ pub(crate) mod loaded;
 mod note;
 pub(crate) mod pager;
 pub(crate) mod role;
-mod secret;
+
 mod status;
 pub(crate) mod timestamp;
 pub(crate) mod token;
@@ -21,12 +21,13 @@ pub(crate) use tessera_core::text::percent::url_encode;
 
 pub(crate) use self::breadcrumbs::breadcrumbs;
 pub(crate) use self::form::{
-    Form, alert, button, cancel_button, checkbox, dialog_buttons, dropdown, extract_refusal, field,
-    form_problem, hidden_input, password_input, problem_text, refusal_of, text, user_realms, verbatim_input,
+    Form, alert, button, cancel_button, checkbox, copyable_secret, dialog_buttons, dropdown, extract_refusal,
+    field, form_problem, hidden_input, password_input, problem_text, refusal_of, text, user_realms,
+    verbatim_input,
 };
 pub(crate) use self::group_picker::GroupPicker;
 pub(crate) use self::icon::Icon;
 pub(crate) use self::note::{Note, Tone};
-pub(crate) use self::secret::copyable_secret;
+
 pub(crate) use self::status::StatusStyle;
 pub(crate) use self::timestamp::Timestamp;

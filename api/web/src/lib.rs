@@ -20,12 +20,11 @@ mod error_page;
 mod flow;
 mod language;
 mod layout;
-mod local_time;
 mod oidc;
 mod routes;
 mod selfservice;
 mod sign_in;
 mod sign_out;
 
-pub use error_page::handler::ERROR_PAGES;
+pub use error_page::ERROR_PAGES;
 pub use routes::routes;

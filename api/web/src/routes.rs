@@ -28,10 +28,10 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
     use Methods::{Any, Get, Post};
 
     table
-        .add_page("/static/tessera.css", Get, Open, assets::handler::styles)
-        .add_page("/static/tessera.js", Get, Open, assets::handler::scripts)
-        .add_page("/static/accent.css", Get, Open, brand::handler::accent)
-        .add_page("/static/logo", Get, Open, brand::handler::logo)
+        .add_page("/static/tessera.css", Get, Open, assets::styles)
+        .add_page("/static/tessera.js", Get, Open, assets::scripts)
+        .add_page("/static/accent.css", Get, Open, brand::accent)
+        .add_page("/static/logo", Get, Open, brand::logo)
         .add_page("/manage/login", Any, Open, first_step::login)
         .add_page("/manage/waiting", Post, Open, second_step::poll)
         .add_page("/manage/logout", Post, Open, sign_out::sign_out)

@@ -4,7 +4,6 @@ use maud::Html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::{PageRequest, SignedInAdmin};
-use tessera_api_http::reply::{Reply, web_page};
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
@@ -16,12 +15,12 @@ use tessera_core::time::time_zone::Zone;
 use tessera_core::user::RealmName;
 use tessera_texts::{Label, Language, text};
 
-use super::flash::{self, Flash, session_csrf};
+use super::flash::session_csrf;
 use super::health_cache::HealthCache;
 use crate::brand::Brand;
-use crate::components::{Form, Timestamp, Tone};
-use crate::layout::{AdminLayout, Health, Notice, Section};
-use crate::local_time;
+use crate::components::timestamp::localize;
+use crate::components::{Form, Timestamp};
+use crate::layout::{Health, Section};
 
 pub(crate) struct AdminContext {
     pub(crate) language: Language,
@@ -37,12 +36,15 @@ pub(crate) struct AdminContext {
     pub(crate) undo_days: u32,
     pub(crate) records_last_login: bool,
     pub(crate) has_public_url: bool,
-    brand: Brand,
-    section: Option<Section>,
+    pub(super) brand: Brand,
+    /// `None` on an error page.
+    pub(super) section: Option<Section>,
     pub(crate) administrator: String,
-    is_local: bool,
+    pub(super) is_local: bool,
+    /// `None` if the administrator may not view the cluster.
     pub(crate) health: Option<Health>,
-    serious_findings: usize,
+    /// Always 0 if the administrator may not view the findings.
+    pub(super) serious_findings: usize,
 }
 
 impl AdminContext {
@@ -112,7 +114,7 @@ impl AdminContext {
 
     /// Renders a point in time in the reader's zone.
     pub(crate) fn time(&self, at: UnixMillis) -> Html {
-        local_time::localize(&self.zone, self.now, at).render_long(self.language)
+        self.local_time(at).render_long(self.language)
     }
 
     pub(crate) fn visible_sections(&self) -> Vec<Section> {
@@ -143,34 +145,6 @@ impl AdminContext {
             .collect()
     }
 
-    pub(crate) fn page(&self, title: &str, content: &Html, notice: Option<Notice<'_>>) -> Reply {
-        let layout = AdminLayout {
-            language: self.language,
-            brand: &self.brand,
-            zone: &self.zone.label(self.now),
-            section: self.section,
-            visible_sections: &self.visible_sections(),
-            administrator: &self.administrator,
-            offers_password_change: self.is_local && !self.has_right("system/read"),
-            csrf: &self.csrf,
-            health: self.health,
-            serious_findings: self.serious_findings,
-            notice,
-        };
-        web_page(layout.page(title, content))
-    }
-
-    /// Renders the page with the flash message from the previous form, if any.
-    pub(crate) fn page_with_flash(&self, call: &Call, title: &str, content: &Html) -> Reply {
-        match Flash::read(call).and_then(|flash| flash::message(self.language, &self.csrf, &flash)) {
-            Some((text, undo)) => {
-                let undo = undo.or_else(|| flash::undo_link(self.language, call));
-                self.page(title, content, Some(Notice { tone: Tone::Success, text: &text, undo }))
-            }
-            None => self.page(title, content, None),
-        }
-    }
-
     /// Returns the realms, other than the admin realm, in which the administrator has at least one permission.
     pub(crate) fn realms(&self) -> impl Iterator<Item = &RealmName> {
         let all = self.rights.by_realm.iter();
@@ -197,7 +171,7 @@ impl AdminContext {
     }
 
     pub(crate) fn local_time(&self, at: UnixMillis) -> Timestamp {
-        local_time::localize(&self.zone, self.now, at)
+        localize(&self.zone, self.now, at)
     }
 }
 

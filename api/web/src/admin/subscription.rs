@@ -15,9 +15,9 @@ use tessera_texts::{Language, msg, say};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
+use crate::components::timestamp::localize;
 use crate::components::{Note, Tone, alert, button, dialog_buttons, form_problem, hidden_input};
 use crate::layout::Section;
-use crate::local_time::localize;
 
 const PAGE: &str = Tab::Subscription.url();
 

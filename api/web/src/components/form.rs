@@ -142,3 +142,11 @@ pub(crate) fn password_input(name: &str) -> Html {
 pub(crate) fn user_realms(configuration: &Configuration) -> impl Iterator<Item = &str> {
     configuration.realms.keys().map(RealmName::as_str).filter(|realm| *realm != ADMIN_REALM)
 }
+
+/// Renders a secret that is shown once. A script reveals the button where the browser offers a clipboard.
+pub(crate) fn copyable_secret(language: Language, secret: &str) -> Html {
+    html! {
+        p.secret.code { (secret) }
+        button.button.copy type="button" hidden data-done=(language.say(msg::common_copied)) { (language.say(msg::common_copy)) }
+    }
+}

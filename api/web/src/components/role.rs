@@ -19,9 +19,7 @@ pub(crate) fn holder_label(language: Language, holder: &Holder) -> String {
         Holder::User { resolver, login: name } | Holder::Group { resolver, group: name, .. } => {
             format!("{name} ({resolver})")
         }
-        Holder::Resolver(resolver) => {
-            say!(language, role_all_users_resolver, resolver)
-        }
+        Holder::Resolver(resolver) => say!(language, role_all_users_resolver, resolver),
         Holder::ApiKey(name) => say!(language, common_api_key_name, name),
     }
 }

@@ -17,14 +17,10 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
     let language = viewer.language;
     let length = match (rule.min_length, rule.max_length) {
         (0 | 1, None) => String::new(),
-        (0 | 1, Some(max)) => {
-            say!(language, portal_at_most_max_characters, max)
-        }
+        (0 | 1, Some(max)) => say!(language, portal_at_most_max_characters, max),
         (min, None) => say!(language, portal_at_least_min_characters, min),
         (min, Some(max)) if min == max => say!(language, portal_max_characters, max),
-        (min, Some(max)) => {
-            say!(language, portal_min_max_characters, min, max)
-        }
+        (min, Some(max)) => say!(language, portal_min_max_characters, min, max),
     };
     let name = |group| match group {
         'c' => viewer.say(msg::portal_letters),

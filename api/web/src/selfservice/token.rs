@@ -19,10 +19,10 @@ use super::context::{PortalContext, form_action, form_error, redirect_home};
 use super::form_error::{FormError, error_note};
 use super::layout::{Layout, PortalPage, Viewer};
 use super::second_factor::FactorForm;
+use crate::components::timestamp::format_timestamp;
 use crate::components::token::{TokenTypeLabel, state_badge};
 use crate::components::{Timestamp, field, url_encode};
 use crate::flow::Flow;
-use crate::local_time;
 
 impl PortalContext {
     pub(crate) fn token_card(&self, call: &Call, token: &OwnToken) -> TokenCard {
@@ -50,7 +50,7 @@ impl PortalContext {
             is_app: is_app(token.row.serial.as_str(), &token.row.info.0),
             target: target.map(mask_address).unwrap_or_default(),
             state,
-            last_used: token.row.last_success_at.map(|at| local_time::format_timestamp(call, at)),
+            last_used: token.row.last_success_at.map(|at| format_timestamp(call, at)),
             codes_left: token.codes_left,
             may_verify: (can_test || can_finish) && token.effective_type != TokenType::U2f,
         }

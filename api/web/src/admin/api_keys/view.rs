@@ -110,7 +110,7 @@ impl ApiKeysPage<'_> {
                         (self.ctx.say(msg::api_key_created)) (self.ctx.local_time(key.created_at).render_short(self.ctx.language))
                         @if !created_by.is_empty() { (say!(self.ctx.language, api_key_by_created_by, created_by)) }
                         @if let Some(last) = last_use {
-                            " · " (self.ctx.say(msg::common_last_used)) (self.ctx.local_time(last).render_long(self.ctx.language))
+                            " · " (self.ctx.say(msg::common_last_used)) (self.ctx.time(last))
                         } @else if self.ctx.has_right("audit/view") {
                             " · " (say!(self.ctx.language, api_key_not_used_for_days, days = LOOKBACK_DAYS))
                         }

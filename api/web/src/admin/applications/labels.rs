@@ -84,12 +84,8 @@ fn alternatives(language: Language, names: impl ExactSizeIterator<Item: ToHtml>)
 pub(crate) fn enrollment_text(language: Language, counts: &Enrollment) -> String {
     let [enrolled, members] = [counts.enrolled, counts.members].map(|count| language.number(count));
     match (counts.is_complete, counts.members) {
-        (true, _) => {
-            say!(language, app_enrolled_members_enrolled, enrolled, members)
-        }
-        (false, 0) => {
-            say!(language, app_users_could_not_listed)
-        }
+        (true, _) => say!(language, app_enrolled_members_enrolled, enrolled, members),
+        (false, 0) => say!(language, app_users_could_not_listed),
         (false, _) => say!(language, app_enrolled_members_enrolled_but, enrolled, members),
     }
 }

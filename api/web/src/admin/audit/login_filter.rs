@@ -20,8 +20,8 @@ pub(super) fn render(ctx: &AdminContext, filter: &LoginFilter) -> Html {
             @for (name, value) in filter.params() { input type="hidden" form="seek" name=(name) value=(value); }
             b { (outcome) }
             @if !filter.realms.is_empty() { " · " (filter.realms.join(", ")) }
-            @if let Some(since) = filter.since { " · " (ctx.local_time(since).render_long(ctx.language)) }
-            @if let Some(before) = filter.before { " – " (ctx.local_time(before).render_long(ctx.language)) }
+            @if let Some(since) = filter.since { " · " (ctx.time(since)) }
+            @if let Some(before) = filter.before { " – " (ctx.time(before)) }
             @if filter.since.is_some() && filter.before.is_none() { " – " (ctx.say(msg::audit_now)) }
             " · " a href="/manage/audit" { (ctx.say(msg::audit_clear_filter)) }
         }

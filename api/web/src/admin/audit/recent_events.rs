@@ -12,7 +12,7 @@ use tessera_node::audit::CheckedAuditRow;
 
 use crate::admin::context::AdminContext;
 use crate::components::audit_event::{Event, EventKind, RecentEvents};
-use crate::local_time;
+use crate::components::timestamp::format_timestamp;
 
 const MAX_RECENT_EVENTS: u64 = 8;
 
@@ -34,7 +34,7 @@ pub(crate) async fn newest_events(
 pub(crate) fn event(call: &Call, row: CheckedAuditRow, user: Option<&Accounts>) -> Event {
     let CheckedAuditRow { row, .. } = row;
     Event {
-        timestamp: local_time::format_timestamp(call, row.at),
+        timestamp: format_timestamp(call, row.at),
         client: client_label(&row),
         serial: row.serial.to_string(),
         node: row.server.to_string(),

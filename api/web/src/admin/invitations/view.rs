@@ -90,7 +90,7 @@ pub(super) fn job_list(ctx: &AdminContext, jobs: &[Arc<InvitationJobV1>], may_st
                         li.toolbar {
                             div {
                                 a href=(job_url(job.id)) { (audience(job)) }
-                                p.soft { (ctx.local_time(job.started_at).render_long(ctx.language)) " · " (sent_count(ctx.language, job)) }
+                                p.soft { (ctx.time(job.started_at)) " · " (sent_count(ctx.language, job)) }
                             }
                             (badge(ctx.language, job))
                         }
@@ -152,7 +152,7 @@ impl JobPage<'_> {
 
     fn facts(&self) -> Html {
         let job = &self.details.job;
-        let time = |at| self.ctx.local_time(at).render_long(self.ctx.language);
+        let time = |at| self.ctx.time(at);
         let counts = [
             (self.ctx.say(msg::invitation_emails_per_minute), job.options.emails_per_minute),
             (self.ctx.say(msg::invitation_already_enrolled_or_invited), job.progress.skipped),

@@ -157,9 +157,7 @@ impl DryRun<'_> {
             Applicability::Mismatch(Column::Client) => {
                 say!(language, policy_from_not_in_client, from, client)
             }
-            Applicability::Mismatch(Column::Time) => {
-                say!(language, policy_outside_time_window_time, time)
-            }
+            Applicability::Mismatch(Column::Time) => say!(language, policy_outside_time_window_time, time),
             Applicability::Overridden(column) => precedence_reason(language, *column).to_owned(),
         }
     }
@@ -202,12 +200,8 @@ fn impact_note(language: Language, impact: PolicyImpact, realm: &str) -> Html {
         false => say!(language, policy_in_realm, realm),
     };
     let title = match (impact.applies_to_all, impact.affects_tokenless_users) {
-        (true, false) => {
-            say!(language, policy_affects_users_with_tokens, users, realm_phrase)
-        }
-        (true, true) => {
-            say!(language, policy_affects_at_least_users, users, realm_phrase)
-        }
+        (true, false) => say!(language, policy_affects_users_with_tokens, users, realm_phrase),
+        (true, true) => say!(language, policy_affects_at_least_users, users, realm_phrase),
         (false, _) => say!(language, policy_affects_up_users_with, users, realm_phrase),
     };
     let text = match (impact.applies_to_all, impact.affects_tokenless_users) {

@@ -105,7 +105,7 @@ impl TokenDetail<'_> {
                         (self.ctx.say(msg::token_too_many_failed_attempts))
                     } @else if let Some(until) = token.locked_until {
                         (say!(self.ctx.language, token_fail_count_failed_attempts, fail_count))
-                        (self.ctx.local_time(until).render_long(self.ctx.language)) "."
+                        (self.ctx.time(until)) "."
                     } @else {
                         (say!(self.ctx.language, token_fail_count_failed_attempts_in, fail_count))
                     }

@@ -4,9 +4,6 @@
 //! It saves only the fields that were edited, and none that someone else has changed since.
 
 use std::collections::BTreeMap;
-use tessera_core::decide::tokens::set_validity::VALID_YEARS;
-use tessera_core::time::UnixMillis;
-use tessera_texts::Text;
 
 use maud::{Html, html};
 use tessera_api_http::call::Call;
@@ -16,17 +13,18 @@ use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::submission::REVISION;
 use tessera_core::decide::tokens::enroll::DESCRIPTION_LEN_MAX;
 use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
-use tessera_core::decide::tokens::set_validity::SetValidity;
+use tessera_core::decide::tokens::set_validity::{SetValidity, VALID_YEARS};
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::decision::Refusal;
+use tessera_core::time::UnixMillis;
 use tessera_core::user::{Owner, RealmName};
-use tessera_texts::{Language, msg, text};
+use tessera_texts::{Language, Text, msg, text};
 
 use super::row;
 use crate::admin::forms::{Control, Editor, Field, Group};
 use crate::components::hidden_input;
-use crate::local_time::utc_seconds;
+use crate::components::timestamp::utc_seconds;
 
 /// Returns the fields, with the main ones first. `realms` are those that the administrator can add.
 fn fields<'a>(language: Language, token: &'a TokenRow, realms: &[&'a RealmName]) -> [Vec<Field<'a>>; 2] {

@@ -28,7 +28,7 @@ pub(crate) fn link_page(
                 }
                 p.code.secret data-secret { (link) }
             }
-            p { (ctx.say(msg::token_link_can_used_once)) (ctx.local_time(until).render_long(ctx.language)) ". "
+            p { (ctx.say(msg::token_link_can_used_once)) (ctx.time(until)) ". "
                 (ctx.say(msg::token_revoke_delete_token)) }
             p { a.button.main href=(back) { (Icon::Check) (ctx.say(msg::common_done)) } }
         }

@@ -22,8 +22,8 @@ use super::list::{ListPage, title};
 use super::review::{Report, preview, purge_dialog};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::components::timestamp::utc_seconds;
 use crate::layout::Section;
-use crate::local_time::utc_seconds;
 
 const LISTED_OPERATIONS_MAX: usize = 50;
 const RESTORE_TIMEOUT: Duration = Duration::from_secs(120);

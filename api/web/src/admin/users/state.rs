@@ -25,7 +25,7 @@ impl UserPage<'_> {
         html! {
             p #state {
                 (style.badge(&label)) " · " (explanation(self.ctx.language, person))
-                @if let Some(block) = &person.block { " " span.soft { (self.ctx.local_time(block.at).render_long(self.ctx.language)) } }
+                @if let Some(block) = &person.block { " " span.soft { (self.ctx.time(block.at)) } }
             }
             @for (account, matched) in &person.accounts {
                 p.soft.small {
