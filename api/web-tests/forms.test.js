@@ -74,7 +74,7 @@ const FORMS = {
     concurrent: () => cluster.call("/system/setRadiusClient", { name: "switch", record_accounting: "1" }),
   },
   "event sink": {
-    source: "admin/sinks/view.rs",
+    source: "admin/sinks.rs",
     create: "sinks?ask=create", identity: { name: "siem" }, edit: "sinks?ask=edit&about=siem",
     fields: { url: `${site}/hook`, types: "sink.test", realms: REALM, batch_size: "777" }, invalid: { batch_size: "many" }, required: ["url"],
     // A paused sink sends nothing.

@@ -105,13 +105,13 @@ export function adminForms(cluster, fixtures) {
       prepare: (page) => page.locator(`[name='realms[]'][value=${REALM}]`).uncheck(), says: "select a realm of the token's owner", again: /select a realm/,
       holds: async (id) => (await fixtures.token(id))["LinOtp.RealmNames"].includes(REALM),
     }),
-    "report a loss": onToken("lost", "Confirm the loss", { source: "admin/tokens/lost/view.rs", says: /lost|replacement|link/i, holds: isDisabled, again: /already been created/ }),
+    "report a loss": onToken("lost", "Confirm the loss", { source: "admin/tokens/lost.rs", says: /lost|replacement|link/i, holds: isDisabled, again: /already been created/ }),
     "unlock selected tokens": {
       source: "admin/tokens/view.rs", given: withTwin(lock), at: (id) => `tokens?q=box-${id.slice(3)}`, prepare: selectToken, press: "Unlock",
       says: "unlocked", holds: tokenHas("LinOtp.FailCount", 0), meanwhile: removeToken, whenStale: /0 tokens unlocked/,
     },
     "disable selected tokens": {
-      source: "admin/tokens/bulk/view.rs", given: withTwin(addToken), at: (id) => `tokens?q=box-${id.slice(3)}`, prepare: selectToken, via: ["Disable…"], press: "Disable",
+      source: "admin/tokens/bulk.rs", given: withTwin(addToken), at: (id) => `tokens?q=box-${id.slice(3)}`, prepare: selectToken, via: ["Disable…"], press: "Disable",
       says: "disabled", holds: isDisabled, meanwhile: reassign,
     },
     "assign a hardware token": {
@@ -185,12 +185,12 @@ export function adminForms(cluster, fixtures) {
       says: "no longer has a role", holds: not(lists("/admins/roles")), meanwhile: (username) => call("/admins/roles/set", { username, role: "owner" }),
     },
     "create an API key": {
-      source: "admin/api_keys/view.rs", at: () => "keys?ask=create", press: "Create key", prepare: (page) => page.locator("[name='scope[]']").first().check(),
+      source: "admin/api_keys.rs", at: () => "keys?ask=create", press: "Create key", prepare: (page) => page.locator("[name='scope[]']").first().check(),
       fields: (id) => ({ name: id }), invalid: { name: "no key" }, says: "Copy", holds: hasKey,
       meanwhile: (name) => call("/admins/keys/create", { name, scope: "audit" }),
     },
     "revoke an API key": {
-      source: "admin/api_keys/view.rs", given: (name) => call("/admins/keys/create", { name, scope: "audit" }), at: (id) => `keys?ask=revoke&about=${id}`,
+      source: "admin/api_keys.rs", given: (name) => call("/admins/keys/create", { name, scope: "audit" }), at: (id) => `keys?ask=revoke&about=${id}`,
       press: "Revoke", says: "revoked", holds: not(hasKey), again: /not found/,
     },
 
@@ -233,7 +233,7 @@ export function adminForms(cluster, fixtures) {
       holds: not(lists("/system/getProvider", { type: "sms" })), meanwhile: removeProvider, again: /not found/,
     },
     "remove a sink": {
-      source: "admin/sinks/view.rs", given: addSink, at: (id) => `sinks?ask=remove&about=${id}`, press: "Remove", says: "deleted",
+      source: "admin/sinks.rs", given: addSink, at: (id) => `sinks?ask=remove&about=${id}`, press: "Remove", says: "deleted",
       holds: not(lists("/system/getSinks")), again: /not found/,
     },
     "create a realm": {
@@ -242,11 +242,11 @@ export function adminForms(cluster, fixtures) {
       says: "created", holds: realm, meanwhile: (id) => call("/system/setRealm", { realm: id, resolvers: "sqlresolver.people" }), again: /already exists/,
     },
     "add an alias": {
-      source: "admin/realms/view.rs", given: addRealm, at: (id) => `realms/${id}`, press: "Add alias", fields: (id) => ({ alias: `${id}.example` }),
+      source: "admin/realms.rs", given: addRealm, at: (id) => `realms/${id}`, press: "Add alias", fields: (id) => ({ alias: `${id}.example` }),
       invalid: { alias: REALM }, says: "saved", holds: async (id) => (await realm(id)).aliases?.length === 1, meanwhile: removeRealm,
     },
     "delete a realm": {
-      source: "admin/realms/view.rs", given: addRealm, at: (id) => `realms/${id}?ask=remove`, press: "Delete", says: "deleted", holds: not(realm), again: /not found/,
+      source: "admin/realms.rs", given: addRealm, at: (id) => `realms/${id}?ask=remove`, press: "Delete", says: "deleted", holds: not(realm), again: /not found/,
     },
     "delete a resolver": {
       source: "admin/resolvers/detail.rs", given: addResolver, at: (id) => `stores/${id}?ask=remove`, press: "Delete", says: "deleted",
@@ -275,7 +275,7 @@ export function adminForms(cluster, fixtures) {
       holds: async () => (await setting("DefaultMaxFailCount")) === "10", meanwhile: () => call("/system/setConfig", { DefaultMaxFailCount: "8" }),
     },
     "save the branding": {
-      source: "admin/branding/view.rs", at: () => "branding", press: "Save", fields: (id) => ({ site_name: id, "branding.accent": "#123456" }),
+      source: "admin/branding.rs", at: () => "branding", press: "Save", fields: (id) => ({ site_name: id, "branding.accent": "#123456" }),
       invalid: { "branding.accent": "blueish" }, optional: { "branding.accent": "#123456" }, read: () => call("/system/getConfig"), mayBeEmpty: true,
       says: "saved", holds: async (id) => (await setting("site_name")) === id, meanwhile: (id) => setSiteName(`${id} Inc.`),
     },
@@ -294,11 +294,11 @@ export function adminForms(cluster, fixtures) {
       press: "Remove", says: "deleted", holds: async () => !(await lists("/system/getSupportInfo")("licensee")),
     },
     "preview an undo": {
-      source: "admin/config_history/view.rs", given: setSiteName, at: async () => `history/diff?to=${await version()}`, press: "Undo this change…",
+      source: "admin/config_history.rs", given: setSiteName, at: async () => `history/diff?to=${await version()}`, press: "Undo this change…",
       says: "site_name", storesNothing: true,
     },
     "undo a change": {
-      source: "admin/config_history/view.rs", given: setSiteName, at: async () => `history/diff?to=${await version()}`, via: ["Undo this change…"],
+      source: "admin/config_history.rs", given: setSiteName, at: async () => `history/diff?to=${await version()}`, via: ["Undo this change…"],
       press: /^Apply/, says: "rolled back", holds: async (id) => (await setting("site_name")) !== id,
       meanwhile: (id) => setSiteName(`${id} Inc.`), again: /changed/,
     },

@@ -7,13 +7,13 @@
 pub(crate) mod administrators;
 pub(crate) mod api_keys;
 pub(crate) mod applications;
-pub mod audit;
+pub(crate) mod audit;
 pub(crate) mod branding;
 pub(crate) mod cluster;
 pub(crate) mod config_history;
 pub(crate) mod context;
 pub(crate) mod dashboard;
-pub mod doctor;
+pub(crate) mod doctor;
 pub(crate) mod enroll;
 mod flash;
 mod forms;

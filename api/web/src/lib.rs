@@ -12,10 +12,10 @@
 //!    audit an action under the name of the equivalent API call.
 //! 2. Add a line to `routes.rs`, and one to `pages.test.js` or `portal-pages.test.js` in `api/web-tests/`.
 
-pub mod admin;
+mod admin;
 mod assets;
 mod brand;
-pub mod components;
+mod components;
 mod error_page;
 mod flow;
 mod language;

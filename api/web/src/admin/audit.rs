@@ -3,4 +3,4 @@
 pub(crate) mod handler;
 mod login_filter;
 pub(crate) mod recent_events;
-pub mod view;
+pub(crate) mod view;

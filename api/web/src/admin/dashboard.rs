@@ -10,4 +10,3 @@ mod health;
 mod logins;
 mod period;
 mod resolver_probes;
-mod view;

@@ -87,7 +87,7 @@ fn summary(ctx: &AdminContext, plan: &Plan) -> Html {
             true => (Tone::Success, ctx.say(msg::leavers_no_changes_due)),
             false => (Tone::Warn, ctx.say(msg::leavers_some_tokens_could_not)),
         };
-        return Note { tone, title, text: "", buttons: None }.inline();
+        return Note::new(tone, title, "").inline();
     }
     let text = match plan.needs_approval() {
         true => ctx.say(msg::leavers_needs_approval_by_owner),

@@ -116,12 +116,11 @@ fn removal_dialog(ctx: &AdminContext) -> Html {
 }
 
 fn empty_state(language: Language) -> Html {
-    let note = Note {
-        tone: Tone::Success,
-        title: language.say(msg::subscription_no_subscription_required),
-        text: language.say(msg::subscription_all_features_work_without),
-        buttons: None,
-    };
+    let note = Note::new(
+        Tone::Success,
+        language.say(msg::subscription_no_subscription_required),
+        language.say(msg::subscription_all_features_work_without),
+    );
     note.banner()
 }
 
@@ -129,18 +128,16 @@ fn details(language: Language, subscription: &Subscription, now: UnixMillis) -> 
     let usage = subscription.volume_usage.map(|usage| usage_text(language, usage));
     let impact = language.say(msg::subscription_logins_and_enrollment_not);
     let note = match &subscription.problem {
-        Some(problem) => Note {
-            tone: Tone::Warn,
-            title: language.say(msg::subscription_subscription_not_valid),
-            text: &say!(language, subscription_reason_problem_impact, problem, impact),
-            buttons: None,
-        },
-        None => Note {
-            tone: Tone::Success,
-            title: language.say(msg::subscription_subscription_valid),
-            text: usage.as_deref().unwrap_or_default(),
-            buttons: None,
-        },
+        Some(problem) => Note::new(
+            Tone::Warn,
+            language.say(msg::subscription_subscription_not_valid),
+            &say!(language, subscription_reason_problem_impact, problem, impact),
+        ),
+        None => Note::new(
+            Tone::Success,
+            language.say(msg::subscription_subscription_valid),
+            usage.as_deref().unwrap_or_default(),
+        ),
     };
     html! {
         (note.banner())

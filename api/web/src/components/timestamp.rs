@@ -7,8 +7,6 @@ use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::{WallTime, Zone};
 use tessera_texts::{Label, Language, msg, say};
 
-use super::Timestamp;
-
 /// A date relative to today. Months and days start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RelativeDay {

@@ -30,7 +30,7 @@ use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, page_with_confirmation};
 use crate::admin::policies;
 use crate::admin::tokens::row::user_url;
-use crate::admin::user_list::handler::LISTING_TIMEOUT;
+use crate::admin::user_list::LISTING_TIMEOUT;
 use crate::components::audit_event::unread_note;
 use crate::components::loaded::{Loaded, load, loading_timeout};
 use crate::components::{GroupPicker, Icon, breadcrumbs, button, url_encode};
@@ -101,7 +101,7 @@ async fn add_key(
         }
         Err(failure) => editor.refuse(failure)?,
     }
-    let title = ctx.language.say(msg::app_no_key_added);
+    let title = ctx.say(msg::app_no_key_added);
     Ok(task_page(ctx, name, &editor.alert(title, &[], &url(name))))
 }
 

@@ -15,7 +15,7 @@ use super::labels::{badge, enrollment_text, kind_label, rules};
 use super::{LIST_URL, Statuses, editor, radius_client, url};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::Editor;
-use crate::admin::user_list::handler::LISTING_TIMEOUT;
+use crate::admin::user_list::LISTING_TIMEOUT;
 use crate::components::audit_event::unread_note;
 use crate::components::loaded::{load, loading_timeout};
 use crate::components::{Icon, button};

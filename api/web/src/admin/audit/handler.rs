@@ -51,7 +51,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         pager: Pager { page, size: ROWS_PER_PAGE, total: found.total },
         until: until.unwrap_or(newest),
     };
-    let title = ctx.language.say(msg::common_audit_log);
+    let title = ctx.say(msg::common_audit_log);
     Ok(ctx.page_with_flash(&call, title, &content.render()))
 }
 

@@ -37,7 +37,7 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Cluster).await?;
     let host = call.params.text("host").unwrap_or_default().trim().to_owned();
     if !is_valid_host(&host) {
-        let problem = ctx.language.say(msg::cluster_enter_valid_hostname_or);
+        let problem = ctx.say(msg::cluster_enter_valid_hostname_or);
         return host_form(&call, &ctx, Some(problem));
     }
     let request = InviteNode { replaces: call.params.number("replaces")?, lifetime_seconds: None };
@@ -65,7 +65,7 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
         has_secure_cookies: config.session.cookie_secure,
     };
     let card = joining::waiting(&ctx, invitation.node, Some(invitation.expires_at), true);
-    Ok(ctx.page(ctx.language.say(msg::cluster_add_node), &new.render(ctx.language, &card), None))
+    Ok(ctx.page(ctx.say(msg::cluster_add_node), &new.render(ctx.language, &card), None))
 }
 
 /// Returns true if `text` is a hostname or IP address with an optional port. Such a value is safe to use in a shell

@@ -10,7 +10,7 @@ use tessera_core::record::TokenType;
 use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note, key_figure, percent, ranking_item, share_bar};
-use crate::admin::user_list::view::status_label;
+use crate::admin::user_list::status_label;
 use crate::components::loaded::Loaded;
 use crate::components::token::type_label;
 use crate::components::{StatusStyle, url_encode};

@@ -1,8 +1,9 @@
-//! `/manage/`: collects the data for the dashboard.
+//! `/manage/`: collects the dashboard's data and arranges its cards. A part is `None` if the administrator may not see it.
 
 use std::time::Duration;
 
 use futures::future::OptionFuture;
+use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
@@ -18,17 +19,18 @@ use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::system::setup_checklist::SetupProgress;
 use tessera_core::decision::Refusal;
 use tessera_core::settings::branding::HIDE_CHECKLIST_KEY;
-use tessera_texts::text;
+use tessera_texts::{Language, msg, text};
 
 use super::checklist::Checklist;
-use super::health::Services;
+use super::health::{Services, findings_card};
 use super::logins::Logins;
 use super::period::Period;
 use super::resolver_probes::ResolverProbes;
-use super::view::Dashboard;
-use crate::admin::applications;
+use super::{applications, enrollment};
+use crate::admin::applications::url as application_url;
 use crate::admin::context::AdminContext;
 use crate::components::loaded::{FULL_TIMEOUT, Loaded, load, loading_timeout};
+use crate::components::{Icon, button};
 use crate::layout::Section;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
@@ -41,43 +43,51 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let timeout = loading_timeout(&call);
     let applications: Vec<_> = call.shared.node.configuration().all_applications().cloned().collect();
     let may_list_tokens = ctx.has_right(login_stats::REQUIRED_RIGHT);
+    let check = async { call.run_as_action("system/getApplications", CheckApplications::default()).await };
     let (logins, coverage, token_types, services, findings, statuses) = tokio::join!(
         only_if(may_list_tokens, logins(&call, &ctx, timeout)),
         only_if(ctx.has_right("admin/userlist"), load(timeout, Box::pin(user_status::coverage(&call)))),
         only_if(may_list_tokens, Box::pin(call.run_as_action("admin/show", CountTokenTypes))),
         services(&call, &ctx, timeout),
         only_if(ctx.has_right("system/read"), findings(&call)),
-        only_if(
-            ctx.has_right("system/read") && !applications.is_empty(),
-            load(
-                timeout,
-                Box::pin(call.run_as_action("system/getApplications", CheckApplications::default()))
-            )
-        ),
+        only_if(ctx.has_right("system/read") && !applications.is_empty(), load(timeout, Box::pin(check))),
     );
-    let page = Dashboard {
-        checklist: checklist(&call, &ctx, logins.as_ref()),
-        logins,
-        coverage,
-        token_types: token_types.transpose()?,
-        services,
-        findings,
-        applications: &applications,
-        statuses,
-        ctx: &ctx,
+    let (checklist, token_types) = (checklist(&call, &ctx, logins.as_ref()), token_types.transpose()?);
+    let content = html! {
+        div.work.dashboard {
+            div.head {
+                h1 { (Section::Dashboard.name(ctx.language)) }
+                @if token_types.is_some() { (search_form(ctx.language)) }
+                @if ctx.has_right("admin/import") { (button("", "/manage/tokens/import", Some(Icon::Import), ctx.say(msg::common_import))) }
+                @if ctx.may_enroll() { (button("main", "/manage/tokens/new", Some(Icon::Plus), ctx.say(msg::common_new_token))) }
+            }
+            @if let Some(checklist) = &checklist { (checklist.render()) }
+            @if let Some(logins) = &logins {
+                div.key-figures {
+                    (logins.key_figures(ctx.language))
+                    @if let Some(coverage) = &coverage { (enrollment::key_figures(ctx.language, coverage)) }
+                }
+                div.card-row { (logins.chart_card(ctx.language)) (logins.reasons_card(ctx.language)) }
+            }
+            @if let Some(statuses) = &statuses { (applications::render(&ctx, &applications, statuses)) }
+            div.card-row {
+                @if let Some(coverage) = &coverage { (enrollment::coverage_card(ctx.language, coverage)) }
+                @if let Some(counts) = &token_types { (enrollment::token_types_card(ctx.language, counts)) }
+                (services.render(ctx.language))
+            }
+            @if let Some(findings) = &findings { (findings_card(ctx.language, findings)) }
+        }
     };
-    Ok(ctx.page_with_flash(&call, Section::Dashboard.name(ctx.language), &page.render()))
+    Ok(ctx.page_with_flash(&call, Section::Dashboard.name(ctx.language), &content))
 }
 
 /// `POST /manage/checklist`: handles the checklist's buttons.
 pub(crate) async fn checklist_action(call: Call) -> Result<Reply, Failure> {
-    match call.params.required("action")? {
-        "hide-checklist" => {
-            let request = SetConfig::Bulk([(HIDE_CHECKLIST_KEY.to_owned(), "True".to_owned())].into());
-            call.run_as_action("system/setConfig", request).await?;
-        }
-        _ => return Err(invalid_param("action", "unknown action").into()),
+    if call.params.required("action")? != "hide-checklist" {
+        return Err(invalid_param("action", "unknown action").into());
     }
+    let request = SetConfig::Bulk([(HIDE_CHECKLIST_KEY.to_owned(), "True".to_owned())].into());
+    call.run_as_action("system/setConfig", request).await?;
     Ok(see_other(Section::Dashboard.url()))
 }
 
@@ -132,13 +142,25 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
     let mut progress = SetupProgress::load(&*node.store().view(), &configuration, &session.owner);
     // The token may be that of the same person in another resolver.
     progress.has_admin_token |= session.token.is_some();
-    (ctx.has_right("system/write") && !is_hidden).then(|| Checklist {
+    (ctx.may_write() && !is_hidden).then(|| Checklist {
         progress,
         has_accepted_login: stats.map(LoginStats::has_accepted_login),
         test_url: configuration.all_applications().min_by_key(|one| one.record.is_linotp()).map_or_else(
             || Section::Applications.url().to_owned(),
-            |one| format!("{}?ask=try", applications::url(one.name.as_str())),
+            |one| format!("{}?ask=try", application_url(one.name.as_str())),
         ),
         ctx,
     })
+}
+
+fn search_form(language: Language) -> Html {
+    html! {
+        form.search role="search" action=(Section::Tokens.url()) {
+            (Icon::Search)
+            input.input type="search" name="q" aria-label=(language.say(msg::common_search))
+                placeholder=(language.say(msg::common_name_serial_or_current))
+                autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
+            kbd aria-hidden="true" { "/" }
+        }
+    }
 }

@@ -6,7 +6,7 @@ use tessera_core::record::Channel;
 use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note};
-use crate::admin::doctor::view::severity_badge;
+use crate::admin::doctor::severity_badge;
 use crate::admin::providers;
 use crate::admin::resolvers::view::resolver_url;
 use crate::admin::settings::view::Tab;

@@ -95,12 +95,12 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
         needs_public_url: call.params.text("action") == Some("invite") && !ctx.has_public_url,
         ctx: &ctx,
     };
-    Ok(ctx.page_with_flash(call, ctx.language.say(msg::common_new_token), &content.render()))
+    Ok(ctx.page_with_flash(call, ctx.say(msg::common_new_token), &content.render()))
 }
 
 /// Returns an unused serial. The form posts it back, so submitting twice creates only one token.
 async fn next_serial(call: &Call, method: EnrollMethod) -> Result<String, Failure> {
-    match TokenType::find(method.code()).filter(|_| method.generates_codes()) {
+    match TokenType::find(method.name()).filter(|_| method.generates_codes()) {
         Some(token_type) => {
             Ok(call.run_as_action("admin/check_serial", NextSerial { token_type }).await?.to_string())
         }
@@ -195,7 +195,7 @@ async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let (until, back) = (invitation.expires_at, user_url(&realm, &login));
     let page = link_page(&ctx, invitation.link.expose(), invitation.sent_to.as_deref(), until, &back);
-    Ok(ctx.page(ctx.language.say(msg::common_new_token), &page, None))
+    Ok(ctx.page(ctx.say(msg::common_new_token), &page, None))
 }
 
 /// Renders the follow-up page for phone pairing, passkeys and recovery codes.
@@ -242,7 +242,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
     let serial = enrolled.serial.as_str();
     let page =
         passkey_page(&ctx, serial, creation_options.unwrap_or_default(), (&login, &realm), Some(&problem));
-    Ok(ctx.page(ctx.language.say(msg::common_new_token), &page, None))
+    Ok(ctx.page(ctx.say(msg::common_new_token), &page, None))
 }
 
 /// Returns the enrollment details that are shown only once.

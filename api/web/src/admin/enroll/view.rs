@@ -2,6 +2,7 @@
 
 use maud::{Html, html};
 use tessera_api_http::reply::svg_uri;
+use tessera_core::named_enum;
 use tessera_core::policy::catalogue::admin::init_action_name;
 use tessera_texts::{Label, Language, msg, say};
 
@@ -9,95 +10,69 @@ use crate::admin::context::AdminContext;
 use crate::components::token::format_secret;
 use crate::components::{Icon, alert, authenticator, dropdown, field, hidden_input, text, url_encode};
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum EnrollMethod {
-    /// A TOTP app.
-    #[default]
-    App,
-    /// An existing, unassigned hardware token.
-    Hardware,
-    Sms,
-    Email,
-    Voice,
-    /// A YubiKey whose seed is known.
-    Yubikey,
-    /// A YubiKey validated by Yubico's service.
-    Yubico,
-    Hotp,
-    Motp,
-    Password,
-    PinOnly,
-    DayPassword,
-    Ocra,
-    Forward,
-    /// Another LinOTP-compatible server.
-    Remote,
-    Radius,
-    Push,
-    Qr,
-    Passkey,
-    RecoveryCodes,
+named_enum! {
+    /// In display order. The name is that of the token type, or `stock` for assigning an existing token.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(crate) enum EnrollMethod {
+        /// A TOTP app.
+        App = "totp",
+        /// An existing, unassigned hardware token.
+        Hardware = "stock",
+        Push = "push",
+        Passkey = "fido2",
+        Sms = "sms",
+        RecoveryCodes = "tan",
+        Email = "email",
+        /// A YubiKey whose seed is known.
+        Yubikey = "yubikey",
+        Qr = "qr",
+        Hotp = "hmac",
+        /// A YubiKey validated by Yubico's service.
+        Yubico = "yubico",
+        Voice = "voice",
+        Motp = "motp",
+        Password = "pw",
+        PinOnly = "spass",
+        DayPassword = "dpw",
+        Ocra = "ocra2",
+        Forward = "forward",
+        /// Another LinOTP-compatible server.
+        Remote = "remote",
+        Radius = "radius",
+    }
 }
 
 impl EnrollMethod {
-    const COMMON: [Self; 6] =
-        [Self::App, Self::Hardware, Self::Push, Self::Passkey, Self::Sms, Self::RecoveryCodes];
-    const OTHER_METHODS: [Self; 14] = [
-        Self::Email,
-        Self::Yubikey,
-        Self::Qr,
-        Self::Hotp,
-        Self::Yubico,
-        Self::Voice,
-        Self::Motp,
-        Self::Password,
-        Self::PinOnly,
-        Self::DayPassword,
-        Self::Ocra,
-        Self::Forward,
-        Self::Remote,
-        Self::Radius,
-    ];
+    /// How many methods are offered before "More".
+    const COMMON_COUNT: usize = 6;
 
-    /// Returns the code, and the name.
-    const fn names(self) -> (&'static str, Label) {
+    const fn label(self) -> Label {
         match self {
-            Self::App => ("totp", msg::common_authenticator_app),
-            Self::Hardware => ("stock", msg::common_hardware_token),
-            Self::Sms => ("sms", msg::common_sms),
-            Self::Email => ("email", msg::common_email),
-            Self::Voice => ("voice", msg::common_phone_call),
-            Self::Yubikey => ("yubikey", msg::common_yubikey),
-            Self::Yubico => ("yubico", msg::enroll_yubikey_yubicloud),
-            Self::Hotp => ("hmac", msg::common_counter_based_app_hotp),
-            Self::Motp => ("motp", msg::enroll_motp),
-            Self::Password => ("pw", msg::common_password),
-            Self::PinOnly => ("spass", msg::common_pin_only),
-            Self::DayPassword => ("dpw", msg::common_daily_password),
-            Self::Ocra => ("ocra2", msg::enroll_signing_app_ocra2),
-            Self::Forward => ("forward", msg::common_forwarding_token),
-            Self::Remote => ("remote", msg::common_remote_server),
-            Self::Radius => ("radius", msg::common_radius_server),
-            Self::Push => ("push", msg::common_push_notification),
-            Self::Qr => ("qr", msg::common_qr_code_login),
-            Self::Passkey => ("fido2", msg::enroll_security_key),
-            Self::RecoveryCodes => ("tan", msg::common_recovery_codes),
+            Self::App => msg::common_authenticator_app,
+            Self::Hardware => msg::common_hardware_token,
+            Self::Push => msg::common_push_notification,
+            Self::Passkey => msg::enroll_security_key,
+            Self::Sms => msg::common_sms,
+            Self::RecoveryCodes => msg::common_recovery_codes,
+            Self::Email => msg::common_email,
+            Self::Yubikey => msg::common_yubikey,
+            Self::Qr => msg::common_qr_code_login,
+            Self::Hotp => msg::common_counter_based_app_hotp,
+            Self::Yubico => msg::enroll_yubikey_yubicloud,
+            Self::Voice => msg::common_phone_call,
+            Self::Motp => msg::enroll_motp,
+            Self::Password => msg::common_password,
+            Self::PinOnly => msg::common_pin_only,
+            Self::DayPassword => msg::common_daily_password,
+            Self::Ocra => msg::enroll_signing_app_ocra2,
+            Self::Forward => msg::common_forwarding_token,
+            Self::Remote => msg::common_remote_server,
+            Self::Radius => msg::common_radius_server,
         }
     }
 
-    /// Returns the API name of the token type, or `stock` when assigning an existing token.
-    pub(crate) const fn code(self) -> &'static str {
-        self.names().0
-    }
-
-    const fn name(self, language: Language) -> &'static str {
-        let (_, text) = self.names();
-        language.say(text)
-    }
-
-    pub(crate) fn parse(code: &str) -> Self {
-        let mut all = Self::COMMON.into_iter().chain(Self::OTHER_METHODS);
-        all.find(|method| method.code() == code).unwrap_or_default()
+    pub(crate) fn parse(name: &str) -> Self {
+        Self::named(name).unwrap_or(Self::App)
     }
 
     /// Returns true if the token generates codes that can be verified immediately.
@@ -129,6 +104,7 @@ impl EnrollForm<'_> {
     }
 
     pub(crate) fn render(&self) -> Html {
+        let (common, others) = EnrollMethod::ALL.split_at(EnrollMethod::COMMON_COUNT);
         let title = match self.name {
             "" => self.ctx.say(msg::common_new_token).to_owned(),
             name => say!(self.ctx.language, enroll_new_token_for_name, name),
@@ -137,10 +113,10 @@ impl EnrollForm<'_> {
             div.work.person {
                 header.head { h1 { (title) } }
                 nav.chips.ways aria-label=(self.ctx.say(msg::common_token_type)) {
-                    @for method in EnrollMethod::COMMON { (self.method_link(method)) }
-                    details open[EnrollMethod::OTHER_METHODS.contains(&self.method)] {
+                    @for method in common.iter().copied() { (self.method_link(method)) }
+                    details open[others.contains(&self.method)] {
                         summary.chip { (self.ctx.say(msg::common_more)) }
-                        @for method in EnrollMethod::OTHER_METHODS {
+                        @for method in others.iter().copied() {
                             @if self.offers_pin || method != EnrollMethod::PinOnly { (self.method_link(method)) }
                         }
                     }
@@ -151,12 +127,12 @@ impl EnrollForm<'_> {
     }
 
     fn method_link(&self, method: EnrollMethod) -> Html {
-        let address = format!("/manage/tokens/new?type={}&user={}", method.code(), url_encode(&self.user()));
+        let address = format!("/manage/tokens/new?type={}&user={}", method.name(), url_encode(&self.user()));
         let action =
-            if method == EnrollMethod::Hardware { "assign".into() } else { init_action_name(method.code()) };
+            if method == EnrollMethod::Hardware { "assign".into() } else { init_action_name(method.name()) };
         html! {
             @if self.ctx.has_right(&format!("admin/{action}")) {
-                a.chip href=(address) aria-current=[(method == self.method).then_some("true")] { (method.name(self.ctx.language)) }
+                a.chip href=(address) aria-current=[(method == self.method).then_some("true")] { (self.ctx.say(method.label())) }
             }
         }
     }
@@ -177,7 +153,7 @@ impl EnrollForm<'_> {
                     a href="/manage/self-service" { (self.ctx.say(msg::common_set_public_url)) }
                 }
             } @else { (alert(self.problem)) }
-            (hidden_input("type", self.method.code()))
+            (hidden_input("type", self.method.name()))
             (self.owner())
             (self.type_specific_fields())
             @if is_new_token {

@@ -12,9 +12,7 @@ use tessera_texts::{Language, msg, say};
 
 use super::view::{method_name, parent_links};
 use crate::admin::context::AdminContext;
-use crate::admin::user_list::view::{
-    filter_query, group_input, group_suggestions, list_url, resolver_warnings,
-};
+use crate::admin::user_list::{filter_query, group_input, group_suggestions, list_url, resolver_warnings};
 use crate::components::{Note, Tone, button, field, hidden_input, problem_text};
 
 pub(super) const OFFERED_TYPES: [TokenType; 5] =
@@ -84,7 +82,7 @@ impl InvitationForm<'_> {
                     }
                 }
                 @if let Some(text) = self.problem {
-                    div role="alert" { (Note { tone: Tone::Error, title: self.ctx.say(msg::invitation_no_invitations_sent), text, buttons: None }.inline()) }
+                    div role="alert" { (Note::new(Tone::Error, self.ctx.say(msg::invitation_no_invitations_sent), text).inline()) }
                 }
                 (resolver_warnings(self.ctx.language, self.recipients))
                 (self.missing_configuration())

@@ -18,7 +18,7 @@ use tessera_texts::{msg, text};
 use super::form::{InvitationForm, Method, OFFERED_TYPES};
 use super::view::{JobPage, job_list, job_url, title};
 use crate::admin::context::AdminContext;
-use crate::admin::user_list::handler::LISTING_TIMEOUT;
+use crate::admin::user_list::LISTING_TIMEOUT;
 use crate::components::{extract_refusal, problem_text};
 use crate::layout::Section;
 
@@ -129,7 +129,7 @@ pub(crate) async fn new(mut call: Call) -> Result<Reply, Failure> {
         problem: problem.as_deref(),
         ctx: &ctx,
     };
-    Ok(ctx.page(ctx.language.say(msg::invitation_invite_users), &form.render(), None))
+    Ok(ctx.page(ctx.say(msg::invitation_invite_users), &form.render(), None))
 }
 
 /// `ANY /manage/invitations/{id}`.

@@ -11,7 +11,7 @@ use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::user_url;
-use crate::admin::user_list::view::list_url;
+use crate::admin::user_list::list_url;
 use crate::components::token::TokenTypeLabel;
 use crate::components::{Note, StatusStyle, Tone, breadcrumbs, button};
 use crate::layout::Section;
@@ -118,7 +118,7 @@ impl JobPage<'_> {
                 div { (parent_links(self.ctx.language)) h1 { (say!(self.ctx.language, invitation_invitations_for_job, job = audience(job))) } }
                 (self.progress())
                 @if let Some(text) = job.last_error.as_deref() {
-                    (Note { tone: Tone::Warn, title: self.ctx.say(msg::invitation_sending_paused_and_will), text, buttons: None }.inline())
+                    (Note::new(Tone::Warn, self.ctx.say(msg::invitation_sending_paused_and_will), text).inline())
                 }
                 (self.facts())
                 @if self.may_change && !matches!(job.phase, JobPhase::Revoking | JobPhase::Finished) { (self.actions()) }

@@ -41,7 +41,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         false => Html::default(),
     };
     let content = search.render_main(ctx.language, &picker);
-    Ok(page_with_flash(&call, &ctx, ctx.language.say(msg::common_policies), &content, None))
+    Ok(page_with_flash(&call, &ctx, ctx.say(msg::common_policies), &content, None))
 }
 
 /// `ANY /manage/policies/new`.

@@ -59,7 +59,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let problem = problem.or(period_error);
     let (today, totals) = (rows.as_deref(), all.unwrap_or_default());
     let page = Reports { ctx: &ctx, today, totals, trend: trend.as_ref(), problem: problem.as_deref() };
-    Ok(ctx.page_with_flash(&call, ctx.language.say(msg::common_reports), &page.render()))
+    Ok(ctx.page_with_flash(&call, ctx.say(msg::common_reports), &page.render()))
 }
 
 /// Returns the counts per realm and in total, or `None` if the caller may not view them.

@@ -197,7 +197,7 @@ async fn render_page(
         custom_settings: &others,
         problems,
         local_time: &format!("{:02}:{:02}", now.hour, now.minute),
-        may_write: ctx.has_right("system/write"),
+        may_write: ctx.may_write(),
         editor,
     };
     if let ([only], false) = (page.matching_keys().as_slice(), call.page_request.is_fragment) {

@@ -42,7 +42,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     };
     let mut upload = Upload::new(&call, &ctx);
     let Some(permit) = call.shared.acquire_import_permit().await else {
-        let busy_message = ctx.language.say(msg::import_other_files_being_imported);
+        let busy_message = ctx.say(msg::import_other_files_being_imported);
         return Ok(upload.render_page(&call, &ctx, Some(busy_message), None));
     };
     let parsed = match upload.open(&mut call, &ctx).await {
@@ -73,7 +73,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
 }
 
 fn title(ctx: &AdminContext) -> &'static str {
-    ctx.language.say(msg::import_import_tokens)
+    ctx.say(msg::import_import_tokens)
 }
 
 struct Upload {
@@ -169,7 +169,7 @@ fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
         .rights
         .permissions_in_all_realms
         .contains(right)
-        .then(|| (String::new(), ctx.language.say(msg::common_none_yet).to_owned()));
+        .then(|| (String::new(), ctx.say(msg::common_none_yet).to_owned()));
     let allowed =
         ctx.realms().filter(|realm| ctx.rights.has_right_in_realms(right, std::slice::from_ref(*realm)));
     none.into_iter().chain(allowed.map(|realm| (realm.to_string(), realm.to_string()))).collect()

@@ -29,7 +29,7 @@ use crate::layout::Section;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if let Some(action) = call.params.get_owned("action") {
-        return bulk::handler::handle(call, &action).await;
+        return bulk::handle(call, &action).await;
     }
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     let search = Search::run(&call, &ctx, (page_number(&call.params), ROWS_PER_PAGE)).await?;
@@ -44,9 +44,9 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     let serial = item_name(&call, "serial");
     let back = call.params.text("back").and_then(local_redirect).unwrap_or_default().to_owned();
-    if lost::handler::is_requested(&call) {
+    if lost::is_requested(&call) {
         let back = if back.is_empty() { token_url(&serial) } else { back };
-        return Box::pin(lost::handler::page(&call, &[token(&call, &serial).await?], &back)).await;
+        return Box::pin(lost::page(&call, &[token(&call, &serial).await?], &back)).await;
     }
     let Some(action) = call.params.get_owned("action") else {
         return render_page(&call, &serial, &back, None).await;

@@ -18,7 +18,7 @@ use tessera_node::telemetry::request_span;
 use tessera_texts::{msg, text};
 use tracing::Instrument as _;
 
-use super::list::{ListPage, title};
+use super::list::{render_list, title};
 use super::review::{Report, preview, purge_dialog};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
@@ -44,15 +44,15 @@ pub(crate) async fn list(mut call: Call) -> Result<Reply, Failure> {
     let filter = read_filter(&mut call.params)?;
     let request = ListOperations { filter: filter.clone(), limit: LISTED_OPERATIONS_MAX };
     let list = call.run_as_action(LIST_ACTION, request).await?;
-    let page = ListPage { ctx: &ctx, filter: &filter, list: &list };
-    Ok(ctx.page_with_flash(&call, title(ctx.language), &page.render()))
+
+    Ok(ctx.page_with_flash(&call, title(ctx.language), &render_list(&ctx, &filter, &list)))
 }
 
 /// `ANY /manage/undo/review`.
 pub(crate) async fn review(mut call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     let mut filter = read_filter(&mut call.params)?;
-    let heading = ctx.language.say(msg::undo_undo_changes);
+    let heading = ctx.say(msg::undo_undo_changes);
     if call.params.has("action") {
         call.extend_timeout(RESTORE_TIMEOUT);
         // Run in a separate task so that the restore continues if the request is cancelled.
@@ -95,5 +95,5 @@ pub(crate) async fn purge(call: Call) -> Result<Reply, Failure> {
     }
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     ctx.require_permission("admin/remove")?;
-    Ok(ctx.page(title(ctx.language), &purge_dialog(ctx.language, serial, &ctx.csrf), None))
+    Ok(ctx.page(title(ctx.language), &purge_dialog(&ctx, serial), None))
 }

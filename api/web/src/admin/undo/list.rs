@@ -63,97 +63,87 @@ pub(super) fn describe(language: Language, summary: &OperationSummary) -> Html {
     }
 }
 
-pub(super) struct ListPage<'a> {
-    pub(super) filter: &'a UndoFilter,
-    pub(super) list: &'a OperationList,
-    pub(super) ctx: &'a AdminContext,
+pub(super) fn render_list(ctx: &AdminContext, filter: &UndoFilter, list: &OperationList) -> Html {
+    let listed: u64 = list.operations.iter().map(|summary| summary.changes).sum();
+    let (shown, total) = (ctx.language.number(listed), ctx.language.number(list.changes));
+    let is_range = filter.administrator.is_some() && filter.since.is_some();
+    html! {
+        div.work.undo {
+            div { (breadcrumbs(&[("/manage/tokens", Section::Tokens.name(ctx.language))], "")) h1 { (title(ctx.language)) } }
+            (retention(ctx, list))
+            (search_form(ctx, filter))
+            @if may_undo(ctx) && is_range && list.changes > 1 {
+                div.buttons { (button("main", &review_url(filter), None,
+                    &say!(ctx.language, undo_undo_all_total_changes, total))) }
+            }
+            @if list.operations.is_empty() {
+                div.empty { h2 { (ctx.say(msg::undo_no_changes_found)) } }
+            } @else {
+                ul.card.lines { @for summary in &list.operations { (row(ctx, filter, summary)) } }
+            }
+            @if listed < list.changes {
+                p.soft { (say!(ctx.language, undo_showing_newest_shown_total, shown, total)) }
+            }
+        }
+    }
 }
 
-impl ListPage<'_> {
-    pub(super) fn render(&self) -> Html {
-        let list = self.list;
-        let listed: u64 = list.operations.iter().map(|summary| summary.changes).sum();
-        let (shown, total) = (self.ctx.language.number(listed), self.ctx.language.number(list.changes));
-        let is_range = self.filter.administrator.is_some() && self.filter.since.is_some();
-        html! {
-            div.work.undo {
-                div { (breadcrumbs(&[("/manage/tokens", Section::Tokens.name(self.ctx.language))], "")) h1 { (title(self.ctx.language)) } }
-                (self.retention())
-                (self.search_form())
-                @if self.may_undo() && is_range && list.changes > 1 {
-                    div.buttons { (button("main", &review_url(self.filter), None,
-                        &say!(self.ctx.language, undo_undo_all_total_changes, total))) }
+fn may_undo(ctx: &AdminContext) -> bool {
+    let rights = ["admin/remove", "admin/disable", "admin/unassign", "admin/assign", "admin/manageToken"];
+    rights.into_iter().any(|right| ctx.has_right(right))
+}
+
+fn retention(ctx: &AdminContext, list: &OperationList) -> Html {
+    let period = say!(ctx.language, undo_count_days, count = list.retention_days);
+    let text = if list.retention_days == 0 {
+        ctx.say(msg::undo_undo_turned_off_in)
+    } else if list.is_full {
+        ctx.say(msg::undo_limit_on_kept_changes)
+    } else {
+        return html! { p.soft { (say!(ctx.language, undo_deleted_disabled_unassigned_and, period)) } };
+    };
+    let title = ctx.say(msg::undo_new_changes_cannot_undone);
+    Note::new(Tone::Warn, title, text).inline()
+}
+
+fn search_form(ctx: &AdminContext, filter: &UndoFilter) -> Html {
+    let input = |name, label, kind, value: &str| field(name, label, "", None, &text(name, kind, value));
+    let time = |at: Option<UnixMillis>| at.map(|at| at.format("%FT%H:%M")).unwrap_or_default();
+    let mut kinds = vec![("", ctx.say(msg::undo_any))];
+    kinds.extend(UndoAction::ALL.map(|action| (action.name(), action_label(ctx.language, action))));
+    html! {
+        details open[*filter != UndoFilter::default()] {
+            summary { (ctx.say(msg::undo_find_token_or_scripts)) }
+            form.card.stack method="get" action="/manage/undo" {
+                p.soft { (ctx.say(msg::undo_undo_many_separate_changes)) }
+                div.undo-filter {
+                    (input("administrator", ctx.say(msg::common_administrator), "text", filter.administrator.as_deref().unwrap_or_default()))
+                    (field("change", ctx.say(msg::undo_change), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
+                    (input("from", ctx.say(msg::undo_from_utc), "datetime-local", &time(filter.since)))
+                    (input("to", ctx.say(msg::undo_before_utc), "datetime-local", &time(filter.before)))
+                    (input("serial", ctx.say(msg::common_serial), "text", filter.serial.as_ref().map_or("", Serial::as_str)))
                 }
-                @if list.operations.is_empty() {
-                    div.empty { h2 { (self.ctx.say(msg::undo_no_changes_found)) } }
-                } @else {
-                    ul.card.lines { @for summary in &list.operations { (self.row(summary)) } }
-                }
-                @if listed < list.changes {
-                    p.soft { (say!(self.ctx.language, undo_showing_newest_shown_total, shown, total)) }
-                }
+                div.buttons { button.button { (ctx.say(msg::undo_find_changes)) } }
             }
         }
     }
+}
 
-    fn may_undo(&self) -> bool {
-        let rights = ["admin/remove", "admin/disable", "admin/unassign", "admin/assign", "admin/manageToken"];
-        rights.into_iter().any(|right| self.ctx.has_right(right))
-    }
-
-    fn retention(&self) -> Html {
-        let period = say!(self.ctx.language, undo_count_days, count = self.list.retention_days);
-        let text = if self.list.retention_days == 0 {
-            self.ctx.say(msg::undo_undo_turned_off_in)
-        } else if self.list.is_full {
-            self.ctx.say(msg::undo_limit_on_kept_changes)
-        } else {
-            return html! { p.soft { (say!(self.ctx.language, undo_deleted_disabled_unassigned_and, period)) } };
-        };
-        let title = self.ctx.say(msg::undo_new_changes_cannot_undone);
-        Note { tone: Tone::Warn, title, text, buttons: None }.inline()
-    }
-
-    fn search_form(&self) -> Html {
-        let filter = self.filter;
-        let input = |name, label, kind, value: &str| field(name, label, "", None, &text(name, kind, value));
-        let time = |at: Option<UnixMillis>| at.map(|at| at.format("%FT%H:%M")).unwrap_or_default();
-        let mut kinds = vec![("", self.ctx.say(msg::undo_any))];
-        kinds.extend(UndoAction::ALL.map(|action| (action.name(), action_label(self.ctx.language, action))));
-        html! {
-            details open[*filter != UndoFilter::default()] {
-                summary { (self.ctx.say(msg::undo_find_token_or_scripts)) }
-                form.card.stack method="get" action="/manage/undo" {
-                    p.soft { (self.ctx.say(msg::undo_undo_many_separate_changes)) }
-                    div.undo-filter {
-                        (input("administrator", self.ctx.say(msg::common_administrator), "text", filter.administrator.as_deref().unwrap_or_default()))
-                        (field("change", self.ctx.say(msg::undo_change), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
-                        (input("from", self.ctx.say(msg::undo_from_utc), "datetime-local", &time(filter.since)))
-                        (input("to", self.ctx.say(msg::undo_before_utc), "datetime-local", &time(filter.before)))
-                        (input("serial", self.ctx.say(msg::common_serial), "text", filter.serial.as_ref().map_or("", Serial::as_str)))
-                    }
-                    div.buttons { button.button { (self.ctx.say(msg::undo_find_changes)) } }
+fn row(ctx: &AdminContext, filter: &UndoFilter, summary: &OperationSummary) -> Html {
+    let filter = UndoFilter {
+        operation: Some(summary.operation.id.to_string()),
+        administrator: Some(summary.operation.actor.to_string()),
+        action: Some(summary.action),
+        ..filter.clone()
+    };
+    html! {
+        li.toolbar {
+            (describe(ctx.language, summary))
+            div.buttons {
+                @if let (true, UndoAction::Remove, [serial]) = (ctx.has_right("admin/remove"), summary.action, summary.serials.as_slice()) {
+                    (button("stop", &format!("/manage/undo/purge?serial={}", url_encode(serial.as_str())), None, ctx.say(msg::undo_purge)))
                 }
-            }
-        }
-    }
-
-    fn row(&self, summary: &OperationSummary) -> Html {
-        let filter = UndoFilter {
-            operation: Some(summary.operation.id.to_string()),
-            administrator: Some(summary.operation.actor.to_string()),
-            action: Some(summary.action),
-            ..self.filter.clone()
-        };
-        html! {
-            li.toolbar {
-                (describe(self.ctx.language, summary))
-                div.buttons {
-                    @if let (true, UndoAction::Remove, [serial]) = (self.ctx.has_right("admin/remove"), summary.action, summary.serials.as_slice()) {
-                        (button("stop", &format!("/manage/undo/purge?serial={}", url_encode(serial.as_str())), None, self.ctx.say(msg::undo_purge)))
-                    }
-                    @if self.may_undo() { (button("", &review_url(&filter), None, self.ctx.say(msg::common_undo))) }
-                }
+                @if may_undo(ctx) { (button("", &review_url(&filter), None, ctx.say(msg::common_undo))) }
             }
         }
     }

@@ -9,7 +9,7 @@ use tessera_texts::{Language, msg, say};
 
 use super::list::{describe, parameters, title, token_count};
 use crate::admin::context::AdminContext;
-use crate::components::{Form, Note, Tone, breadcrumbs, button, dialog_buttons, hidden_input};
+use crate::components::{Note, Tone, breadcrumbs, button, dialog_buttons, hidden_input};
 use crate::layout::Section;
 
 const LISTED_TOKENS_MAX: usize = 100;
@@ -30,7 +30,7 @@ pub(super) fn preview(
     if batch.tokens.is_empty() {
         let title = ctx.say(msg::undo_nothing_undo);
         let text = ctx.say(msg::undo_these_changes_expired_already);
-        return page(ctx.language, heading, &Note { tone: Tone::Info, title, text, buttons: None }.inline());
+        return page(ctx.language, heading, &Note::new(Tone::Info, title, text).inline());
     }
     let (total, shown) = (ctx.language.number(list.changes), batch.tokens.len());
     let form = html! {
@@ -103,14 +103,15 @@ fn invitations_note(language: Language, count: u64) -> Html {
     .inline()
 }
 
-pub(super) fn purge_dialog(language: Language, serial: &str, csrf: &str) -> Html {
+pub(super) fn purge_dialog(ctx: &AdminContext, serial: &str) -> Html {
+    let language = ctx.language;
     let form = html! {
         p { (language.say(msg::undo_token_with_serial_and)) }
         (hidden_input("serial", serial))
         (dialog_buttons(language, "stop", "purge", language.say(msg::undo_purge_label), "/manage/undo"))
     };
     let heading = say!(language, undo_purge_serial, serial);
-    page(language, &heading, &Form { action: "/manage/undo/purge", csrf }.wrap("card stack", &form))
+    page(language, &heading, &ctx.form("/manage/undo/purge").wrap("card stack", &form))
 }
 
 fn token_list(language: Language, tokens: &[TokenOutcome]) -> Html {

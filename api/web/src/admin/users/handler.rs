@@ -38,9 +38,9 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let realm = call.shared.node.configuration().canonical_realm(call.path_param("realm")).to_string();
     let login = call.path_param("login").to_owned();
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
-    if lost::handler::is_requested(&call) {
+    if lost::is_requested(&call) {
         let rows = call.run_as_action("admin/show", ShowTokens { user, ..ShowTokens::default() }).await?.rows;
-        return Box::pin(lost::handler::page(&call, &rows, &user_url(&realm, &login))).await;
+        return Box::pin(lost::page(&call, &rows, &user_url(&realm, &login))).await;
     }
     if let Some(action) = call.params.get_owned("action") {
         return run_action(&call, &user, &action, &user_url(&realm, &login)).await;

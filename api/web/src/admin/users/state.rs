@@ -9,7 +9,7 @@ use tessera_core::resolver::resolver_name::{ADMIN_REALM, name_of};
 use tessera_texts::{msg, say};
 
 use super::view::UserPage;
-use crate::admin::user_list::view::status_label;
+use crate::admin::user_list::status_label;
 use crate::components::{StatusStyle, button, dialog_buttons};
 
 impl UserPage<'_> {
