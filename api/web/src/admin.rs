@@ -1,5 +1,5 @@
-//! The admin UI under `/manage/`. Each page has a `handler`, which runs requests on the node, and a `view`, which
-//! renders HTML. A small page keeps both in one file.
+//! The admin UI under `/manage/`. Most pages are one file. A large one has a `handler`, which runs requests on the
+//! node, and a `view`, which renders HTML.
 //!
 //! Forms post to their own page and are answered with a 303 redirect, so reloading never resubmits them. All page
 //! state is kept in the URL.

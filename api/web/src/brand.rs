@@ -16,6 +16,9 @@ use tessera_core::text::percent::url_encode;
 
 use crate::assets::{STYLES, cache_control};
 
+/// An SVG file can contain scripts, which must not run if the logo is opened as a page.
+const LOGO_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; sandbox";
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Brand {
     logo_version: Option<String>,
@@ -65,9 +68,6 @@ impl Brand {
         html! { @if let Some(text) = &self.banner { p.site-banner { (text) } } }
     }
 }
-
-/// An SVG file can contain scripts, which must not run if the logo is opened as a page.
-const LOGO_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; sandbox";
 
 fn logo_version(data_url: &str) -> String {
     format!("{:08x}", crc32fast::hash(data_url.as_bytes()))

@@ -1,15 +1,15 @@
 //! The web UI: the admin pages (`admin`), the self-service portal (`selfservice`), the sign-in that they share with
 //! applications (`sign_in`), and the other pages of OpenID Connect (`oidc`).
 //!
-//! `routes` lists all pages. A page's `handler` runs requests on the node and checks permissions. Its `view` is a pure
-//! function from data to HTML, built from `components` and the messages of [`tessera_texts`].
+//! `routes` lists all pages. A page's handler runs requests on the node and checks permissions. It draws the reply with
+//! pure functions, built from `components` and the messages of [`tessera_texts`].
 //!
 //! Styles are in `css/` and scripts in `js/`; `assets` bundles them. Every page works without scripts.
 //!
 //! # Adding a page
 //!
-//! 1. Write `handler.rs` and `view.rs` in a directory under `admin/` or `selfservice/`. Use `Call::run_as_action` to
-//!    audit an action under the name of the equivalent API call.
+//! 1. Write a file under `admin/` or `selfservice/`, or a directory with `handler.rs` and `view.rs` for a large page. Use
+//!    `Call::run_as_action` to audit an action under the name of the equivalent API call.
 //! 2. Add a line to `routes.rs`, and one to `pages.test.js` or `portal-pages.test.js` in `api/web-tests/`.
 
 mod admin;

@@ -24,6 +24,38 @@ use crate::components::{
 };
 use crate::layout::Section;
 
+const PAGE: &str = Tab::Keys.url();
+const DAY: u64 = 86_400;
+/// How far back to search the audit log for a key's last use.
+const LOOKBACK_DAYS: u64 = 90;
+/// Keys that expire within this many days are highlighted.
+const EXPIRY_WARNING_DAYS: u64 = 14;
+const DEFAULT_LIFETIME_DAYS: &str = "90";
+
+/// Each scope with its description.
+const SCOPES: [(&str, Label); 11] = [
+    ("admin", msg::api_key_view_enroll_edit_and),
+    ("system", msg::api_key_settings_policies_resolvers_realms),
+    ("audit", msg::common_audit_log),
+    ("monitoring", msg::api_key_monitoring_data_and_metrics),
+    ("reporting", msg::api_key_token_count_reports),
+    ("backup", msg::api_key_backups_only),
+    ("cluster", msg::api_key_nodes_backups_and_cluster),
+    ("tools", msg::api_key_import_users_and_move),
+    ("gettoken", msg::api_key_retrieve_future_codes_if),
+    ("manage", msg::api_key_lists_used_by_linotps),
+    ("maintenance", msg::api_key_log_level_nodes),
+];
+
+/// Selectable lifetimes in days, with their labels.
+const LIFETIMES: [(&str, Label); 5] = [
+    ("30", msg::common_30_days),
+    ("90", msg::api_key_90_days),
+    ("365", msg::api_key_1_year),
+    ("1095", msg::api_key_3_years),
+    ("", msg::api_key_no_expiry),
+];
+
 pub(crate) async fn keys(call: Call) -> Result<Reply, Failure> {
     let name = call.params.text("name").or(call.params.text("about")).unwrap_or_default();
     let result = match call.params.text("action") {
@@ -120,38 +152,6 @@ async fn last_use(call: &Call, now: UnixMillis, name: &str) -> Result<Option<Uni
     Ok(rows.first().map(|row| row.row.at))
 }
 
-const PAGE: &str = Tab::Keys.url();
-const DAY: u64 = 86_400;
-/// How far back to search the audit log for a key's last use.
-const LOOKBACK_DAYS: u64 = 90;
-/// Keys that expire within this many days are highlighted.
-const EXPIRY_WARNING_DAYS: u64 = 14;
-const DEFAULT_LIFETIME_DAYS: &str = "90";
-
-/// Each scope with its description.
-const SCOPES: [(&str, Label); 11] = [
-    ("admin", msg::api_key_view_enroll_edit_and),
-    ("system", msg::api_key_settings_policies_resolvers_realms),
-    ("audit", msg::common_audit_log),
-    ("monitoring", msg::api_key_monitoring_data_and_metrics),
-    ("reporting", msg::api_key_token_count_reports),
-    ("backup", msg::api_key_backups_only),
-    ("cluster", msg::api_key_nodes_backups_and_cluster),
-    ("tools", msg::api_key_import_users_and_move),
-    ("gettoken", msg::api_key_retrieve_future_codes_if),
-    ("manage", msg::api_key_lists_used_by_linotps),
-    ("maintenance", msg::api_key_log_level_nodes),
-];
-
-/// Selectable lifetimes in days, with their labels.
-const LIFETIMES: [(&str, Label); 5] = [
-    ("30", msg::common_30_days),
-    ("90", msg::api_key_90_days),
-    ("365", msg::api_key_1_year),
-    ("1095", msg::api_key_3_years),
-    ("", msg::api_key_no_expiry),
-];
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Expiry {
     NotExpiringSoon,
@@ -247,11 +247,8 @@ fn expiry_badge(ctx: &AdminContext, key: &ApiKeyV1) -> Html {
 
 /// Renders a newly created key. This is the only time that the key is shown.
 fn new_key_page(language: Language, name: &str, key: &str) -> Html {
-    let note = Note::new(
-        Tone::Success,
-        &say!(language, common_api_key_name, name),
-        language.say(msg::api_key_copy_key_now_shown),
-    );
+    let title = say!(language, common_api_key_name, name);
+    let note = Note::new(Tone::Success, &title, language.say(msg::api_key_copy_key_now_shown));
     html! {
         div.work.person.settings {
             (note.banner())

@@ -1,5 +1,8 @@
 //! `/manage/branding`: the organization's name, logo, accent colour, banner and email templates.
 
+pub(crate) mod mail;
+mod setting_field;
+
 use maud::{Html, html};
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -19,9 +22,6 @@ use crate::admin::settings::view::Tab;
 use crate::brand::Brand;
 use crate::components::{Icon, checkbox, field, hidden_input};
 use crate::layout::Section;
-
-pub(crate) mod mail;
-mod setting_field;
 
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;

@@ -24,6 +24,8 @@ use crate::components::{
 use crate::layout::Section;
 
 const PAGE_SIZE: usize = 30;
+const DIFF_URL: &str = "/manage/history/diff";
+const ROLLBACK_URL: &str = "/manage/history/rollback";
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;
@@ -62,9 +64,6 @@ pub(crate) async fn rollback(mut call: Call) -> Result<Reply, Failure> {
     };
     Ok(ctx.page(&rollback_title(ctx.language, target), &render_rollback(&ctx, target, &preview), None))
 }
-
-const DIFF_URL: &str = "/manage/history/diff";
-const ROLLBACK_URL: &str = "/manage/history/rollback";
 
 fn diff_title(language: Language, diff: &ConfigDiff) -> String {
     let ConfigDiff { from, to, .. } = diff;

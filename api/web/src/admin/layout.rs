@@ -6,8 +6,7 @@ use tessera_api_http::reply::{Reply, web_page};
 use tessera_texts::{Label, msg, say};
 
 use super::context::AdminContext;
-use super::flash;
-use crate::admin::flash::Flash;
+use super::flash::{self, Flash};
 use crate::components::timestamp::zone_note;
 use crate::components::{Icon, StatusStyle, Tone, hidden_input};
 use crate::language::other_languages;

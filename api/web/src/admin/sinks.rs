@@ -23,6 +23,8 @@ use crate::components::{
 };
 use crate::layout::Section;
 
+const PAGE: &str = Section::Sinks.url();
+
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let (ctx, mut editor) = (AdminContext::open(&call, Section::Sinks).await?, Editor::open(&call));
     let name = call.params.text("name").or(call.params.text("about")).unwrap_or_default().trim().to_owned();
@@ -86,8 +88,6 @@ async fn save(call: &mut Call, ctx: &AdminContext, editor: &Editor, name: &str) 
         None => Flash::new(editor.action(), name).redirect_to(call, PAGE),
     })
 }
-
-const PAGE: &str = Section::Sinks.url();
 
 #[derive(Clone, Debug)]
 enum Dialog<'a> {

@@ -127,20 +127,16 @@ fn empty_state(language: Language) -> Html {
 fn details(language: Language, subscription: &Subscription, now: UnixMillis) -> Html {
     let usage = subscription.volume_usage.map(|usage| usage_text(language, usage));
     let impact = language.say(msg::subscription_logins_and_enrollment_not);
-    let note = match &subscription.problem {
-        Some(problem) => Note::new(
+    let (tone, title, text) = match &subscription.problem {
+        Some(problem) => (
             Tone::Warn,
-            language.say(msg::subscription_subscription_not_valid),
-            &say!(language, subscription_reason_problem_impact, problem, impact),
+            msg::subscription_subscription_not_valid,
+            say!(language, subscription_reason_problem_impact, problem, impact),
         ),
-        None => Note::new(
-            Tone::Success,
-            language.say(msg::subscription_subscription_valid),
-            usage.as_deref().unwrap_or_default(),
-        ),
+        None => (Tone::Success, msg::subscription_subscription_valid, usage.clone().unwrap_or_default()),
     };
     html! {
-        (note.banner())
+        (Note::new(tone, language.say(title), &text).banner())
         dl.facts {
             dt { (language.say(msg::subscription_licensee)) } dd { (subscription.license.get("licensee").unwrap_or("–")) }
             @if let Some(usage) = &usage { dt { (language.say(msg::subscription_usage)) } dd { (usage) } }

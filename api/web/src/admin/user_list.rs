@@ -23,6 +23,8 @@ use crate::layout::Section;
 const ROWS_PER_PAGE: u16 = 20;
 /// Extra time for a page that may have to list a whole directory.
 pub(crate) const LISTING_TIMEOUT: Duration = Duration::from_secs(60);
+/// Limit on the suggestions for the group field. Any other group can still be typed.
+const SUGGESTED_GROUPS_MAX: usize = 500;
 
 pub(crate) async fn list(mut call: Call) -> Result<Reply, Failure> {
     call.extend_timeout(LISTING_TIMEOUT);
@@ -57,9 +59,6 @@ pub(crate) async fn list(mut call: Call) -> Result<Reply, Failure> {
     let content = UsersPage { ctx: &ctx, filter, status: *status, realms: &realms, found: &found, pager };
     Ok(ctx.page_with_flash(&call, ctx.say(msg::common_users), &content.render()))
 }
-
-/// Limit on the suggestions for the group field. Any other group can still be typed.
-const SUGGESTED_GROUPS_MAX: usize = 500;
 
 struct UsersPage<'a> {
     filter: &'a UserFilter,

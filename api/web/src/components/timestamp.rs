@@ -7,6 +7,23 @@ use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::{WallTime, Zone};
 use tessera_texts::{Label, Language, msg, say};
 
+const MONTHS: [Label; 12] = [
+    msg::time_jan,
+    msg::time_feb,
+    msg::time_mar,
+    msg::time_apr,
+    msg::time_may,
+    msg::time_jun,
+    msg::time_jul,
+    msg::time_aug,
+    msg::time_sep,
+    msg::time_oct,
+    msg::time_nov,
+    msg::time_dec,
+];
+
+const DAY: u64 = 86_400;
+
 /// A date relative to today. Months and days start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RelativeDay {
@@ -24,21 +41,6 @@ pub(crate) struct Timestamp {
     pub(crate) hour: u8,
     pub(crate) minute: u8,
 }
-
-const MONTHS: [Label; 12] = [
-    msg::time_jan,
-    msg::time_feb,
-    msg::time_mar,
-    msg::time_apr,
-    msg::time_may,
-    msg::time_jun,
-    msg::time_jul,
-    msg::time_aug,
-    msg::time_sep,
-    msg::time_oct,
-    msg::time_nov,
-    msg::time_dec,
-];
 
 pub(crate) fn format_month_day(language: Language, month: u8, day: u8) -> String {
     let month = MONTHS.get(usize::from(month).saturating_sub(1)).copied().unwrap_or_default();
@@ -113,8 +115,6 @@ impl Timestamp {
         html! { time datetime=(self.exact) title=(self.exact) { (text) } }
     }
 }
-
-const DAY: u64 = 86_400;
 
 /// Converts `at` to local time, with its date relative to `now`.
 pub(crate) fn localize(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestamp {

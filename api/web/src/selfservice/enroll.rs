@@ -24,6 +24,9 @@ use crate::flow::{Flow, oidc_url, with_query};
 
 /// Length of the public ID at the start of a YubiKey OTP.
 const YUBICO_ID_LEN: usize = 12;
+/// The enrollable token types, in display order. `stock` means claiming an existing token.
+pub(crate) const ENROLLABLE_TYPES: [&str; 12] =
+    ["totp", "fido2", "push", "tan", "stock", "sms", "email", "qr", "yubico", "hmac", "motp", "pw"];
 
 impl PortalContext {
     pub(crate) fn enrollable_types(&self) -> Vec<&'static str> {
@@ -162,10 +165,6 @@ async fn claim_token(mut call: Call) -> Result<Reply, Failure> {
     };
     form(&call, "stock", Some(problem)).await
 }
-
-/// The enrollable token types, in display order. `stock` means claiming an existing token.
-pub(crate) const ENROLLABLE_TYPES: [&str; 12] =
-    ["totp", "fido2", "push", "tan", "stock", "sms", "email", "qr", "yubico", "hmac", "motp", "pw"];
 
 pub(crate) fn needs_no_input(code: &str) -> bool {
     matches!(code, "totp" | "hmac" | "fido2" | "push" | "qr")

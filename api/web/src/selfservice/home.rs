@@ -16,6 +16,9 @@ use super::token::TokenCard;
 use super::verify_token::resume_url;
 use crate::components::{Icon, Note, Tone, url_encode};
 
+/// Warn when no more than this many recovery codes remain.
+const LOW_CODES_THRESHOLD: usize = 2;
+
 pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open_at_stage(&call, SessionStage::Invited).await?;
     // The logo and the help page lead here, also in the middle of an invitation.
@@ -46,9 +49,6 @@ pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
     let (title, lead) = headline(&portal, &methods, &phones, !types.is_empty());
     Ok(portal.page(&call, &PortalPage::new(Layout::Home, &title, viewer.say(lead), body)))
 }
-
-/// Warn when no more than this many recovery codes remain.
-const LOW_CODES_THRESHOLD: usize = 2;
 
 fn headline(
     portal: &PortalContext,

@@ -1,5 +1,7 @@
 //! The form that adds or changes an application.
 
+pub(super) mod table;
+
 use std::ops::ControlFlow;
 
 use maud::{Html, html};
@@ -27,8 +29,6 @@ use crate::components::impact::{self, is_unreviewed};
 use crate::components::loaded::{load, loading_timeout};
 use crate::components::{GroupPicker, Note, Tone, button, cancel_button, hidden_input, user_realms};
 use crate::layout::Section;
-
-pub(super) mod table;
 
 pub(crate) async fn page(
     call: &mut Call,

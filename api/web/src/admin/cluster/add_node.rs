@@ -15,6 +15,8 @@ use crate::layout::Section;
 
 /// Maximum length of a hostname (RFC 1035, 2.3.4).
 const MAX_HOST_LEN: usize = 253;
+/// Default ports, which the generated configuration omits.
+const DEFAULT_PORTS: [u16; 2] = [7580, 7480];
 
 /// `GET /manage/cluster/add`: asks for the hostname, or shows the join progress of `node`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
@@ -130,9 +132,6 @@ struct NewNode<'a> {
     is_https: bool,
     has_secure_cookies: bool,
 }
-
-/// Default ports, which the generated configuration omits.
-const DEFAULT_PORTS: [u16; 2] = [7580, 7480];
 
 impl NewNode<'_> {
     fn certificate_command(&self) -> String {

@@ -12,7 +12,7 @@ use tessera_texts::{Label, Language, msg, say};
 use super::action_input::{actions, available_actions, value_input};
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{
-    self, condition_labels, defaults_to_all_users, is_admin_scope, is_wildcard, time_window_presets,
+    condition_labels, defaults_to_all_users, is_admin_scope, is_wildcard, time_window_presets,
 };
 use super::draft::{FieldError, OTHER_OPTION, actions_of};
 use super::dry_run::DryRun;

@@ -27,6 +27,8 @@ use crate::components::{checkbox, dropdown, extract_refusal, field, hidden_input
 
 const SAMPLE_SIZE: usize = 5;
 const PASSWD_FIELDS: usize = 7;
+/// Maximum number of usernames listed per group.
+const MAX_LISTED: usize = 12;
 
 /// Imports into the `stored` resolver, or else into a new one.
 pub(super) async fn handle_form(
@@ -180,9 +182,6 @@ fn sample_user(user: &ManagedUser) -> SampleUser {
         phone: phone.clone(),
     }
 }
-
-/// Maximum number of usernames listed per group.
-const MAX_LISTED: usize = 12;
 
 fn render_changes(language: Language, changes: &UserDiff, passwords: u64) -> Html {
     let count = |logins: &BTreeMap<String, String>| {

@@ -31,6 +31,9 @@ const CONCURRENCY: usize = 32;
 /// Maximum number of tokens per bulk action. The limit does not apply to wildcards on the command line.
 const MAX_TOKENS: u64 = 10_000;
 const PAGE_SIZE: u64 = 1000;
+/// Deleting this many tokens or more requires typing the count, to prevent accidents.
+const CONFIRM_COUNT_THRESHOLD: usize = 10;
+const MAX_LISTED: usize = 15;
 
 pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     let back = call.params.text("back").and_then(local_redirect).unwrap_or("/manage/tokens").to_owned();
@@ -100,10 +103,6 @@ async fn matching_serials(call: &Call) -> Result<Vec<String>, Failure> {
     }
     Ok(serials)
 }
-
-/// Deleting this many tokens or more requires typing the count, to prevent accidents.
-const CONFIRM_COUNT_THRESHOLD: usize = 10;
-const MAX_LISTED: usize = 15;
 
 named_enum! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
