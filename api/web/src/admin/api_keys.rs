@@ -74,8 +74,8 @@ async fn create(call: &Call) -> Result<Reply, Failure> {
     let name = call.params.text("name").unwrap_or_default().trim();
     let suffix = if call.params.has("read") { ":read" } else { "" };
     let request = CreateApiKey {
-        name: Some(name.to_owned()),
-        scopes: call.params.list("scope").iter().map(|scope| format!("{scope}{suffix}")).collect(),
+        name: name.to_owned(),
+        scope: call.params.list("scope").iter().map(|scope| format!("{scope}{suffix}")).collect(),
         lifetime: call.params.number::<u64>("days")?.map(|days| days.saturating_mul(DAY)),
     };
     let submission = Editor::open(call).submission(request, vec![Key::ApiKey(name.into())], true);
@@ -86,7 +86,7 @@ async fn create(call: &Call) -> Result<Reply, Failure> {
 }
 
 async fn revoke(call: &Call, name: &str) -> Result<Reply, Failure> {
-    if !call.run_as_action("admins/keys/revoke", RevokeApiKey { name: Some(name.to_owned()) }).await? {
+    if !call.run_as_action("admins/keys/revoke", RevokeApiKey { name: name.to_owned() }).await? {
         return Err(Refusal::NotFound(text!(api_key_api_key_name_not, name)).into());
     }
     Ok(Flash::new("revoke", name).redirect_to(call, PAGE))

@@ -8,8 +8,8 @@ use tessera_api_ops::audit::labels::action_label;
 use tessera_api_ops::config_params::{audit_action, rollback_target};
 use tessera_api_ops::impact::of_rollback;
 use tessera_core::decide::config::{
-    ChangeOptions, ChangeReport, ChangeSummary, ConfigDiff, DiffConfig, HistoryPage, ItemDiff,
-    ListConfigHistory, Operation, RollbackConfig, RollbackTarget,
+    ChangeOptions, ChangeSummary, ConfigDiff, ConfigItemDiff, ConfigReport, DiffConfig, GetConfigHistory,
+    HistoryPage, Operation, RollbackConfig, RollbackTarget,
 };
 use tessera_core::decide::impact::Impact;
 use tessera_texts::{Language, msg, say};
@@ -29,10 +29,10 @@ const ROLLBACK_URL: &str = "/manage/history/rollback";
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;
-    let request = ListConfigHistory {
+    let request = GetConfigHistory {
         item: call.params.get_owned("item"),
         before: call.params.number("before")?,
-        limit: PAGE_SIZE,
+        limit: Some(PAGE_SIZE),
     };
     let page = call.run_as_action("system/config/history", request).await?;
     let content = render_list(&ctx, &page, call.params.text("item").unwrap_or_default());
@@ -155,7 +155,7 @@ fn render_diff(ctx: &AdminContext, diff: &ConfigDiff) -> Html {
 fn render_rollback(
     ctx: &AdminContext,
     target: RollbackTarget,
-    preview: &Result<(Option<Impact>, ChangeReport), String>,
+    preview: &Result<(Option<Impact>, ConfigReport), String>,
 ) -> Html {
     let content = match preview {
         Ok((found, report)) => html! {
@@ -174,7 +174,7 @@ fn render_rollback(
     subpage(ctx, &rollback_title(ctx.language, target), &content)
 }
 
-fn confirmation(ctx: &AdminContext, target: RollbackTarget, report: &ChangeReport) -> Html {
+fn confirmation(ctx: &AdminContext, target: RollbackTarget, report: &ConfigReport) -> Html {
     let (name, number) = match target {
         RollbackTarget::Version(version) => ("version", version),
         RollbackTarget::Undo(version) => ("undo", version),
@@ -195,11 +195,11 @@ fn subpage(ctx: &AdminContext, title: &str, content: &Html) -> Html {
     html! { div.work.person.settings { (breadcrumbs(&parents, "")) div.head { h1 { (title) } } (content) } }
 }
 
-fn items(ctx: &AdminContext, items: &[ItemDiff]) -> Html {
-    let operation = |item: &ItemDiff| match item.operation {
-        Operation::Added => ctx.say(msg::history_added),
-        Operation::Changed => ctx.say(msg::common_changed),
-        Operation::Removed => ctx.say(msg::history_removed),
+fn items(ctx: &AdminContext, items: &[ConfigItemDiff]) -> Html {
+    let operation = |item: &ConfigItemDiff| match Operation::named(&item.operation) {
+        Some(Operation::Added) => ctx.say(msg::history_added),
+        Some(Operation::Changed) | None => ctx.say(msg::common_changed),
+        Some(Operation::Removed) => ctx.say(msg::history_removed),
     };
     html! {
         @if items.is_empty() { p { (ctx.say(msg::history_there_no_differences)) } }

@@ -91,7 +91,7 @@ async fn add_key(
     entry: &ApplicationEntry,
 ) -> Result<Reply, Failure> {
     let name = entry.application.name.as_str();
-    let request = AddApplicationKey { name: name.to_owned(), key: None };
+    let request = AddApplicationKey { name: name.to_owned(), secret: None };
     let mut submission = editor.submission(request, records(entry), false);
     submission.generated_secret = |added| added.key.clone();
     match call.run_as_action("system/setApplicationKey", submission).await {
@@ -157,7 +157,7 @@ async fn remove_client(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry
         next_url: LIST_URL,
         flash: Flash::new("remove", name),
     };
-    confirmation.run(call, ctx, RemoveRadiusClient(name.to_owned())).await
+    confirmation.run(call, ctx, RemoveRadiusClient { name: name.to_owned() }).await
 }
 
 async fn revoke_key(call: &Call, ctx: &AdminContext, name: &str) -> Result<Reply, Failure> {

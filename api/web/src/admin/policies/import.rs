@@ -67,7 +67,7 @@ fn upload_form(ctx: &AdminContext, problem: Option<&str>) -> Html {
 fn file(call: &Call) -> Result<String, Refusal> {
     let bytes = call.params.file("file").filter(|bytes| !bytes.is_empty());
     let bytes = bytes.ok_or_else(|| invalid_param("file", text!(policy_choose_policy_file)))?;
-    decode_text(bytes.to_vec(), "").map_err(|problem| Refusal::invalid("file", &problem))
+    decode_text(bytes.to_vec(), "").map_err(|problem| Refusal::invalid("file", problem))
 }
 
 async fn preview(

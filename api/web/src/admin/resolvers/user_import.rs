@@ -155,8 +155,7 @@ fn read(call: &Call, language: Language) -> Result<(ParsedUsers, UserFileFormat)
     let content = call.params.file("file").filter(|content| !content.is_empty());
     let content = content.ok_or_else(|| Refusal::Invalid(text!(resolver_no_file_chosen_or)))?;
     let encoding = call.params.text("encoding").unwrap_or_default();
-    let text =
-        decode_text(content.to_vec(), encoding).map_err(|problem| Refusal::Invalid((&problem).into()))?;
+    let text = decode_text(content.to_vec(), encoding).map_err(Refusal::Invalid)?;
     let options = TableOptions { is_linotp: false, ..table_options(&call.params)? };
     let form = if is_passwd(&text) { UserFileFormat::Passwd } else { UserFileFormat::Csv(options) };
     let parsed =
