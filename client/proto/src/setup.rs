@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::operation::{Route, operation};
-use crate::secret::Secret;
+use crate::secret::{Secret, plain};
 
 /// Issues a setup token, whose holder can obtain the cluster's keys.
 ///
