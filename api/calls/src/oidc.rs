@@ -13,7 +13,7 @@ use tessera_api_http::routes;
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Get "/.well-known/openid-configuration", Open => discovery::{discovery, DISCOVERY};
-        Get "/oidc/jwks", Open => jwks::{jwks, JWKS};
+        Get "/oidc/jwks", Open => discovery::{jwks, JWKS};
         Post "/oidc/token", Open => token::{token, TOKEN};
         Any "/oidc/userinfo", Open => userinfo::{userinfo, USERINFO};
     }

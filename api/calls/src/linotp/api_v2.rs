@@ -153,7 +153,7 @@ pub(crate) async fn realm_users(call: Call) -> Result<Reply, Failure> {
     let page = Page::read_or_first_page(&call.params)?;
     let user = UserParams { realm: Some(call.path_param("realm").to_owned()), ..UserParams::default() };
     let request = UserList { user, terms: search_terms(&call.params, &["page", "rp"]) };
-    let (found, list_realms) = call.run_list(request).await?;
+    let (found, list) = call.run_list(request).await?;
     Ok(page.render(found.users, User::new, list.into_permits(), found.warnings).not_found_unless(
         found.is_realm_found,
         "realm",
