@@ -40,7 +40,7 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         .add_admin_page("/manage/checklist", Post, admin::dashboard::handler::checklist_action)
         .add_admin_page("/manage/self-service", Any, admin::self_enrollment::page)
         .add_admin_page("/manage/tokens", Any, admin::tokens::handler::list)
-        .add_admin_page("/manage/tokens/new", Any, admin::enroll::enroll)
+        .add_admin_page("/manage/tokens/new", Any, admin::enroll::handler::enroll)
         .add_admin_page("/manage/tokens/{serial}", Any, admin::tokens::handler::detail_page)
         .add_admin_page("/manage/users/{realm}/{login}", Any, admin::users::handler::detail_page)
         .add_admin_page("/manage/users", Get, admin::user_list::list)
@@ -62,12 +62,12 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
 
 fn add_history_routes(table: RouteTable) -> RouteTable {
     use Methods::{Get, Post};
-    use admin::config_history::handler;
+    use admin::config_history::{diff, list, rollback};
 
     table
-        .add_page("/manage/history", Get, requires_action(&access::READ), handler::list)
-        .add_page("/manage/history/diff", Get, requires_action(&access::READ), handler::diff)
-        .add_page("/manage/history/rollback", Post, requires_action(&access::WRITE), handler::rollback)
+        .add_page("/manage/history", Get, requires_action(&access::READ), list)
+        .add_page("/manage/history/diff", Get, requires_action(&access::READ), diff)
+        .add_page("/manage/history/rollback", Post, requires_action(&access::WRITE), rollback)
 }
 
 fn add_configuration_routes(table: RouteTable) -> RouteTable {

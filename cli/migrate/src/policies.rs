@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use tessera_core::decide::system_enrollment::PORTAL_POLICY;
+use tessera_core::decide::system::self_enrollment::PORTAL_POLICY;
 use tessera_core::policy::action_syntax::{RawValue, quoted};
 use tessera_core::policy::forward_server::allow_unsigned;
 use tessera_core::policy::validate::normalize_policy;

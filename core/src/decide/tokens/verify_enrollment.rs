@@ -80,6 +80,7 @@ mod tests {
     use crate::decide::directory::user::UserParams;
     use crate::decide::fixtures::add_policy;
     use crate::decide::login::validate::Check;
+    use crate::decide::person::factor::is_unverified;
     use crate::decide::rights::token_selection::Selection;
     use crate::decide::test_state::TestState;
     use crate::decide::tokens::lifecycle::SetActive;

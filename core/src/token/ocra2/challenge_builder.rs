@@ -76,7 +76,8 @@ mod tests {
     fn challenge_for(inputs: &str, kind: Option<&str>, input: &str) -> String {
         let suite = Suite::parse(&format!("OCRA-1:HOTP-SHA1-6:{inputs}")).unwrap();
         let challenge = generate(&mut Random::new(&[5; 32]), &suite, kind, input).unwrap();
-        assert!(suite.accepts_challenge(&challenge), "{challenge}");
+        assert!((1..=suite.challenge_len_max).contains(&challenge.len()), "{challenge}");
+        assert!(challenge.chars().all(|c| suite.format.allows(c)), "{challenge}");
         challenge
     }
 

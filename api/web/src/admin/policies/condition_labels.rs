@@ -1,7 +1,7 @@
 //! Scope-specific wording for a policy's user, realm, client and time conditions.
 
-use tessera_core::policy::Policy;
 use tessera_core::policy::condition::user_list::with_group_names;
+use tessera_core::policy::{Policy, PolicyFields};
 use tessera_texts::{Language, msg, say};
 
 use crate::components::role::holder_label;

@@ -5,16 +5,16 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::policy::{LostRights, PolicyField, PolicyPreview};
-use tessera_core::policy::Scope;
 use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
+use tessera_core::policy::{PolicyFields, Scope};
 use tessera_texts::{Label, Language, msg, say};
 
-use super::action_input::{actions, available_actions, value_input};
+use super::action_input::{Action, actions, available_actions, value_input};
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{
     condition_labels, defaults_to_all_users, is_admin_scope, is_wildcard, time_window_presets,
 };
-use super::draft::{FieldError, OTHER_OPTION, actions_of};
+use super::draft::{Draft, FieldError, OTHER_OPTION, actions_of};
 use super::dry_run::DryRun;
 use super::view::{self, status_badge, title, url};
 use super::{NEW_POLICY_PATH, lost_rights};

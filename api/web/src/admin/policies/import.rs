@@ -83,7 +83,7 @@ async fn preview(
     let request = PreviewLostRights { imported: Some(stored.clone()), ..PreviewLostRights::default() };
     let lost = call.run_as_action("system/previewLostRights", request).await?;
     let policies: Vec<Policy> = import_export::import(&stored)
-        .map_err(|problem| Refusal::Invalid((&problem).into()))?
+        .map_err(Refusal::Invalid)?
         .into_iter()
         .map(|(name, record)| Policy::compile(PolicyName::from(name.as_str()), Arc::new(record)))
         .collect();

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use maud::{Html, html};
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::policy::LostRights;
-use tessera_core::policy::Policy;
 use tessera_core::policy::form::Entry;
 use tessera_core::policy::import_export::export;
+use tessera_core::policy::{Policy, PolicyFields};
 use tessera_texts::{Label, Language, msg, say};
 
 use super::action_labels::{action_sentence, capitalize, permission_label};
