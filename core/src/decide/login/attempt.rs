@@ -1,6 +1,6 @@
 //! Checks the submitted credential against a list of tokens.
 //!
-//! Each usable token is checked as a [`CandidateToken`] and becomes a [`CheckedToken`] with one [`CheckResult`]. An
+//! Each usable token is checked as a [`Candidate`], and gets one [`CheckResult`]. An
 //! [`Interruption`] defers a token, skips it, or stops the request. After all tokens have been checked, [`outcome`]
 //! combines the results. The first row that applies to any token decides the login:
 //!
@@ -74,7 +74,7 @@ use challenge_types::ChallengeTypes;
 pub(super) use eligible::eligible_tokens;
 pub(crate) use input::LoginInput;
 pub(crate) use outcome::append_audit_detail;
-use state::{CandidateToken, CheckResult, CheckedToken, Interruption};
+use state::{Candidate, CheckResult, Interruption};
 
 /// Returns true if the request supplies data for a challenge.
 fn has_challenge_data(options: &BTreeMap<String, String>) -> bool {
@@ -175,7 +175,7 @@ struct TokenChecker<'a> {
     challenge_types: ChallengeTypes,
     pin_check: PinCheck<'a>,
     access_time: Option<UnixMillis>,
-    candidates: Vec<CheckedToken>,
+    candidates: Vec<Candidate>,
     /// The most recent reason for skipping a token.
     skip_reason: Option<FailureReason>,
     /// Whether the checker may query upstream OTP servers and compute slow PIN hashes for all tokens.
@@ -208,17 +208,19 @@ impl<'a> TokenChecker<'a> {
             }
             Err(error) => Err(error),
         };
-        let mut candidate = CandidateToken { serial, token: &token, usage, target: None, is_cloned: false };
+
         let outcome = match (limits, forward::find(cx, &token)) {
             (Ok(_), Ok(Some(target))) if target.has_reached_limit(cx.facts.now) => {
                 self.skip_reason = Some(FailureReason::ForwardTargetStopped);
                 return Ok(());
             }
             (Ok(limits), Ok(target)) => {
-                candidate.target = target;
+                let (serial, result) = (serial.clone(), CheckResult::Deferred);
+                let mut candidate =
+                    Candidate { serial, token, usage, target, limits, result, is_cloned: false };
                 match self.dispatch(cx, &mut candidate) {
-                    Ok(result) => Ok((limits, result)),
-                    Err(Interruption::Deferred) => Ok((limits, CheckResult::Deferred)),
+                    Ok(result) => Ok(Candidate { result, ..candidate }),
+                    Err(Interruption::Deferred) => Ok(candidate),
                     Err(Interruption::Stop(stop)) => return Err(stop),
                     Err(Interruption::Token(error)) => Err(error),
                     Err(Interruption::Unavailable(error)) => {
@@ -230,20 +232,8 @@ impl<'a> TokenChecker<'a> {
             (Err(error), _) => Err(error.into()),
             (_, Err(error)) => Err(error),
         };
-        let CandidateToken { usage, target, is_cloned, .. } = candidate;
         match outcome {
-            Ok((limits, result)) => {
-                let serial = serial.clone();
-                self.candidates.push(CheckedToken {
-                    serial,
-                    token,
-                    usage,
-                    target,
-                    limits,
-                    result,
-                    is_cloned,
-                });
-            }
+            Ok(candidate) => self.candidates.push(candidate),
             // An unusable token must not prevent the user from logging in with another token.
             Err(error) => cx.note(&format!("token {serial}: {error}")),
         }
@@ -269,7 +259,7 @@ impl<'a> TokenChecker<'a> {
     fn dispatch(
         &mut self,
         cx: &mut Context<'_>,
-        candidate: &mut CandidateToken<'_>,
+        candidate: &mut Candidate,
     ) -> Result<CheckResult, Interruption> {
         let result = match candidate.rules().profile().modes {
             _ if cx.is_dry_run() => return self.assume_correct(cx, candidate),
@@ -309,37 +299,34 @@ impl<'a> TokenChecker<'a> {
     }
 
     /// Returns true if the token should be challenged. For a forward token, the target's type is also considered.
-    fn should_challenge(&self, candidate: &CandidateToken<'_>) -> bool {
-        [candidate.token, candidate.otp_token()]
+    fn should_challenge(&self, candidate: &Candidate) -> bool {
+        [&*candidate.token, candidate.otp_token()]
             .iter()
             .any(|token| self.challenge_types.includes(token.token_type))
     }
 
     /// Returns true if this token was challenged in the request's transaction. A `state` from an earlier login or
     /// another token is ignored.
-    fn refers_to_challenge(&self, cx: &mut Context<'_>, candidate: &CandidateToken<'_>) -> bool {
+    fn refers_to_challenge(&self, cx: &mut Context<'_>, candidate: &Candidate) -> bool {
         self.login.transaction.is_some()
-            && !self.login.challenges(cx, candidate.serial, candidate.token).is_empty()
+            && !self.login.challenges(cx, &candidate.serial, &candidate.token).is_empty()
     }
 
     /// Returns true if the request refers to a transaction that must be confirmed on the phone.
-    fn waits_for_phone(&self, candidate: &CandidateToken<'_>) -> bool {
+    fn waits_for_phone(&self, candidate: &Candidate) -> bool {
         let mode = candidate.rules().profile().response_mode;
         mode == ResponseMode::OnPhone && !self.login.is_from_phone() && self.login.transaction.is_some()
     }
 
     /// Returns true if the submitted credential is just the PIN.
-    fn is_pin_only(
-        &mut self,
-        cx: &mut Context<'_>,
-        subject: &CandidateToken<'_>,
-    ) -> Result<bool, Interruption> {
+    fn is_pin_only(&mut self, cx: &mut Context<'_>, subject: &Candidate) -> Result<bool, Interruption> {
         if let Some(waiting) = &mut self.awaiting_password {
             waiting.insert(subject.serial.clone());
             return Ok(false);
         }
         let is_pin = self.check_pin(cx, subject, self.login.submitted.expose())?;
-        if self.pin_check.last_hash_failed() && !self.may_contain_otp(cx, subject.serial, subject.otp_token())
+        if self.pin_check.last_hash_failed()
+            && !self.may_contain_otp(cx, &subject.serial, subject.otp_token())
         {
             return Err(Interruption::Unavailable(TokenError::Unusable("the PIN was not checked")));
         }
@@ -349,7 +336,7 @@ impl<'a> TokenChecker<'a> {
     fn is_challenge_response(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &CandidateToken<'_>,
+        subject: &Candidate,
     ) -> Result<bool, Interruption> {
         match subject.rules().profile().response_mode {
             ResponseMode::ByTransaction | ResponseMode::Anytime | ResponseMode::OptionalPin => {
@@ -371,10 +358,10 @@ impl<'a> TokenChecker<'a> {
     }
 
     /// Returns the challenges that can be answered, newest first.
-    fn open_challenges(&self, cx: &mut Context<'_>, candidate: &CandidateToken<'_>) -> Vec<StoredChallenge> {
+    fn open_challenges(&self, cx: &mut Context<'_>, candidate: &Candidate) -> Vec<StoredChallenge> {
         let rules = candidate.rules();
         let settings = &self.configuration.settings;
-        let mut found = self.login.challenges(cx, candidate.serial, candidate.token);
+        let mut found = self.login.challenges(cx, &candidate.serial, &candidate.token);
         found.retain(|challenge| {
             challenge.record.open && rules.may_answer(settings, challenge.record.received_count)
         });
@@ -386,7 +373,7 @@ impl<'a> TokenChecker<'a> {
     fn authenticate(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut CandidateToken<'_>,
+        subject: &mut Candidate,
     ) -> Result<CheckResult, Interruption> {
         let split = self.split(subject);
         let otp_first = self.uses_password();
@@ -434,7 +421,7 @@ impl<'a> TokenChecker<'a> {
         })
     }
 
-    fn split(&self, subject: &CandidateToken<'_>) -> PinOtpSplit<'a> {
+    fn split(&self, subject: &Candidate) -> PinOtpSplit<'a> {
         let submitted: &'a str = self.login.submitted.expose();
         subject.rules().split(subject.otp_token(), self.pin_check.mode(), self.prepend_pin, submitted)
     }
@@ -443,7 +430,7 @@ impl<'a> TokenChecker<'a> {
     fn verify(
         &self,
         cx: &mut Context<'_>,
-        subject: &mut CandidateToken<'_>,
+        subject: &mut Candidate,
         otp: &str,
         challenge: Option<AnsweredChallenge<'_>>,
     ) -> Result<Verification, Interruption> {
@@ -501,7 +488,7 @@ impl<'a> TokenChecker<'a> {
     fn accepts_pin(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &CandidateToken<'_>,
+        subject: &Candidate,
         split: &PinOtpSplit<'_>,
     ) -> Result<bool, Interruption> {
         if !subject.checks_pin() {

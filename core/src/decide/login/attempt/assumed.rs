@@ -2,7 +2,7 @@
 
 use super::TokenChecker;
 use super::recipient_check::find_recipient_problem;
-use super::state::{CandidateToken, CheckResult, Interruption};
+use super::state::{Candidate, CheckResult, Interruption};
 use crate::audit::reason::FailureReason;
 use crate::configuration::application::can_carry;
 use crate::context::Context;
@@ -19,7 +19,7 @@ impl TokenChecker<'_> {
     pub(super) fn assume_correct(
         &mut self,
         cx: &mut Context<'_>,
-        candidate: &CandidateToken<'_>,
+        candidate: &Candidate,
     ) -> Result<CheckResult, Interruption> {
         let source = candidate.otp_token();
         if !candidate.rules().has_paired_device(&source.info) {
@@ -42,7 +42,7 @@ impl TokenChecker<'_> {
             return Err(TokenError::Unusable("the app polls only for the prompts of its own token").into());
         }
         if source.token_type == TokenType::Push
-            && !Quota::for_token(candidate.serial, source).allows_prompt(cx)
+            && !Quota::for_token(&candidate.serial, source).allows_prompt(cx)
         {
             self.skip_reason = Some(FailureReason::TooManyPushes);
             return Err(TokenError::Unusable("no more prompts may be sent").into());
@@ -66,7 +66,7 @@ impl TokenChecker<'_> {
         {
             let works_alone = match self.login.auth.user.filter(|_| is_oidc) {
                 Some(user) => {
-                    passkey_standing::works_alone(cx, user, candidate.serial).map_err(Interruption::Stop)?
+                    passkey_standing::works_alone(cx, user, &candidate.serial).map_err(Interruption::Stop)?
                 }
                 None => false,
             };
@@ -75,8 +75,8 @@ impl TokenChecker<'_> {
                 _ => return Ok(CheckResult::Invalid),
             }
         }
-        let needs_pin =
-            self.pin_check.uses_token_pin(candidate.token) && has_pin(cx, candidate.serial, candidate.token)?;
+        let needs_pin = self.pin_check.uses_token_pin(&candidate.token)
+            && has_pin(cx, &candidate.serial, &candidate.token)?;
         let Some(assumption) = cx.assumption() else { return Ok(CheckResult::Invalid) };
         assumption.is_forwarded = !is_local;
         if needs_pin {

@@ -1,6 +1,6 @@
 //! Updates the target of a forward token after a login.
 
-use super::{CheckResult, CheckedToken, Context};
+use super::{Candidate, CheckResult, Context};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::is_set;
 use crate::decide::token_holder::applies_to_token;
@@ -17,7 +17,7 @@ use std::sync::Arc;
 pub(crate) fn update_target(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
-    candidate: &CheckedToken,
+    candidate: &Candidate,
     login_succeeded: bool,
     has_failed: bool,
 ) -> Result<(), Stop> {

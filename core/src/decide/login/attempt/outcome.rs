@@ -4,7 +4,7 @@ use super::forward_target::update_target;
 use super::state::is_unconfirmed_push;
 use std::sync::Arc;
 
-use super::{CheckResult, CheckedToken, Context, LoginInput, TokenChecker};
+use super::{Candidate, CheckResult, Context, LoginInput, TokenChecker};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
@@ -99,14 +99,14 @@ impl TokenChecker<'_> {
         is_checked && self.login.stateless_challenge.is_none() && !self.login.is_second_step
     }
 
-    fn challenge(&mut self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {
+    fn challenge(&mut self, cx: &mut Context<'_>, candidates: &[Candidate]) -> Result<Verdict, Stop> {
         let guessed = self.tokens_targeted_by_guess(cx, candidates)?;
         let challenge = self.create_challenge(cx, candidates);
         self.count_guesses(cx, &guessed, challenge)
     }
 
-    fn create_challenge(&self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {
-        let is_challenged = |candidate: &CheckedToken| matches!(candidate.result, CheckResult::Challenged(_));
+    fn create_challenge(&self, cx: &mut Context<'_>, candidates: &[Candidate]) -> Result<Verdict, Stop> {
+        let is_challenged = |candidate: &Candidate| matches!(candidate.result, CheckResult::Challenged(_));
         let tokens: Vec<TokenToChallenge> = candidates
             .iter()
             .filter_map(|candidate| {
@@ -122,13 +122,13 @@ impl TokenChecker<'_> {
     }
 
     /// Handles a match on exactly one token. Resets the fail counters of all checked tokens.
-    fn accept_login(&self, cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
+    fn accept_login(&self, cx: &mut Context<'_>, candidates: &mut [Candidate]) -> Verdict {
         let mut verdict = Verdict::default();
         for candidate in candidates {
             if lockout::has_failures(&candidate.usage) {
                 lockout::clear_lockout(Arc::make_mut(&mut candidate.usage));
             }
-            if candidate.advance_counter().is_none() {
+            if !candidate.advance_counter() {
                 continue;
             }
             candidate.limits.count_success(Arc::make_mut(&mut candidate.usage));
@@ -182,10 +182,10 @@ impl TokenChecker<'_> {
     fn fail(
         &self,
         cx: &mut Context<'_>,
-        candidates: &mut [CheckedToken],
+        candidates: &mut [Candidate],
         scope: FailureScope,
     ) -> Result<Verdict, Stop> {
-        let has_failed = |candidate: &CheckedToken| scope.includes(candidate);
+        let has_failed = |candidate: &Candidate| scope.includes(candidate);
         let pin_matched = scope != FailureScope::All;
         if !candidates.iter().any(has_failed) {
             if candidates.iter().any(|candidate| is_unconfirmed_push(&candidate.result)) {
@@ -238,8 +238,8 @@ impl TokenChecker<'_> {
     }
 
     /// Records a wrong answer on each challenge that the user may have been trying to answer.
-    fn record_challenge_failure(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
-        let rules = candidate.otp_rules();
+    fn record_challenge_failure(&self, cx: &mut Context<'_>, candidate: &mut Candidate) {
+        let rules = candidate.rules();
         let bound = self.login.transaction.filter(|_| rules.profile().binds_transactions);
         let challenges = LoginInput { transaction: bound, ..self.login }.challenges(
             cx,
@@ -266,7 +266,7 @@ impl TokenChecker<'_> {
         }
     }
 
-    fn write(&self, cx: &mut Context<'_>, candidate: &mut CheckedToken) {
+    fn write(&self, cx: &mut Context<'_>, candidate: &mut Candidate) {
         if let Some(stamp) = self.access_time {
             let is_valid = matches!(candidate.result, CheckResult::Valid { .. });
             let usage = Arc::make_mut(&mut candidate.usage);
@@ -299,7 +299,7 @@ enum FailureScope {
 }
 
 impl FailureScope {
-    fn from_candidates(candidates: &[CheckedToken]) -> Self {
+    fn from_candidates(candidates: &[Candidate]) -> Self {
         let any = |is: fn(&CheckResult) -> bool| candidates.iter().any(|candidate| is(&candidate.result));
         if any(|result| matches!(result, CheckResult::WrongOtp)) {
             Self::TokensWithMatchingPin
@@ -310,7 +310,7 @@ impl FailureScope {
         }
     }
 
-    const fn includes(self, candidate: &CheckedToken) -> bool {
+    const fn includes(self, candidate: &Candidate) -> bool {
         match self {
             Self::All => true,
             Self::TokensWithMatchingPin => matches!(candidate.result, CheckResult::WrongOtp),
@@ -319,7 +319,7 @@ impl FailureScope {
     }
 }
 
-impl CheckedToken {
+impl Candidate {
     /// Returns true if this login's OTP was remembered as the first of two that resynchronize a TOTP token.
     fn awaits_next_totp(&self, cx: &mut Context<'_>) -> bool {
         match &self.target {
@@ -334,16 +334,16 @@ impl CheckedToken {
         }
     }
 
-    /// Advances the token's counter if the OTP was correct.
-    fn advance_counter(&mut self) -> Option<()> {
-        let CheckResult::Valid { proof, .. } = &self.result else { return None };
+    /// Advances the token's counter if the OTP was correct, and returns whether it was.
+    fn advance_counter(&mut self) -> bool {
+        let CheckResult::Valid { proof, .. } = &self.result else { return false };
         self.token.token_type.rules().advance(Arc::make_mut(&mut self.usage), proof.clone());
-        Some(())
+        true
     }
 }
 
 /// Disables a cloned token, pending review by an administrator.
-fn disable(cx: &mut Context<'_>, candidate: &mut CheckedToken) {
+fn disable(cx: &mut Context<'_>, candidate: &mut Candidate) {
     match &candidate.target {
         Some(target) => change_token(cx, &target.serial, |token| token.active = false),
         None => {
@@ -354,11 +354,11 @@ fn disable(cx: &mut Context<'_>, candidate: &mut CheckedToken) {
 }
 
 /// Handles an OTP that matches several tokens: consumes it on all of them and rejects the login.
-fn reject_multiple_matches(cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
+fn reject_multiple_matches(cx: &mut Context<'_>, candidates: &mut [Candidate]) -> Verdict {
     audit_tokens(cx, candidates, |candidate| matches!(candidate.result, CheckResult::Valid { .. }));
     cx.record_failure_reason(FailureReason::SeveralTokensMatch);
     for candidate in candidates {
-        if candidate.advance_counter().is_some() {
+        if candidate.advance_counter() {
             candidate.limits.count_attempt(Arc::make_mut(&mut candidate.usage));
         }
         if let CheckResult::Valid { answered_challenge: Some(answered), .. } = &candidate.result {
@@ -375,8 +375,8 @@ const AUDIT_TYPES_MAX: usize = 39;
 /// Records the affected tokens in the audit row. Returns the token if there is exactly one.
 fn audit_tokens(
     cx: &mut Context<'_>,
-    candidates: &[CheckedToken],
-    is_affected: impl Fn(&CheckedToken) -> bool,
+    candidates: &[Candidate],
+    is_affected: impl Fn(&Candidate) -> bool,
 ) -> Option<UsedToken> {
     let mut affected = candidates.iter().filter(|candidate| is_affected(candidate));
     if let (Some(only), None) = (affected.next(), affected.next()) {

@@ -57,7 +57,7 @@ impl TokenChecker<'_> {
     fn excuse_unchecked_password(&mut self, cx: &mut Context<'_>) {
         let mut candidates = std::mem::take(&mut self.candidates);
         for candidate in candidates.iter_mut().filter(|one| matches!(one.result, CheckResult::Invalid)) {
-            let token = candidate.target.as_ref().map_or(&candidate.token, |target| &target.token);
+            let token = candidate.otp_token();
             let is_guess = self.may_contain_otp(cx, &candidate.serial, token);
             candidate.result = if is_guess { CheckResult::WrongAnswer } else { CheckResult::Unavailable };
         }

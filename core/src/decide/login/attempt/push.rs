@@ -1,8 +1,6 @@
 //! Push logins: the client polls for the user's approval or denial on the phone.
 
-use super::{
-    CandidateToken, CheckResult, CheckedToken, Context, Interruption, TokenChecker, append_audit_detail,
-};
+use super::{Candidate, CheckResult, Context, Interruption, TokenChecker, append_audit_detail};
 use crate::audit::detail::{PUSH_CONFIRMED, Step};
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, ChallengeReply, ChallengedToken};
@@ -19,11 +17,11 @@ impl TokenChecker<'_> {
     pub(super) fn check_push_state(
         &self,
         cx: &mut Context<'_>,
-        subject: &CandidateToken<'_>,
+        subject: &Candidate,
     ) -> Result<CheckResult, Interruption> {
         let rules = subject.rules();
         let mut result = CheckResult::Undecided(None);
-        for found in self.login.challenges(cx, subject.serial, subject.token) {
+        for found in self.login.challenges(cx, &subject.serial, &subject.token) {
             // The code on the phone has only two digits, so guesses are limited.
             if found.record.open
                 && !rules.may_answer(&self.configuration.settings, found.record.received_count)
@@ -43,7 +41,7 @@ impl TokenChecker<'_> {
     }
 
     /// Completes a login that was confirmed on the phone. The token's success was already counted at confirmation.
-    pub(super) fn finish_approved_push(cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Option<Verdict> {
+    pub(super) fn finish_approved_push(cx: &mut Context<'_>, candidates: &[Candidate]) -> Option<Verdict> {
         let confirmed = candidates.iter().find_map(|candidate| {
             let CheckResult::Confirmed(found, data) = &candidate.result else { return None };
             Some((candidate, found, data))
@@ -58,7 +56,7 @@ impl TokenChecker<'_> {
     }
 
     /// Returns the pending challenge, so that the client can poll again.
-    pub(super) fn pending_challenge(candidates: &[CheckedToken]) -> Option<ChallengeReply> {
+    pub(super) fn pending_challenge(candidates: &[Candidate]) -> Option<ChallengeReply> {
         candidates.iter().find_map(|candidate| {
             let CheckResult::Undecided(Some(found)) = &candidate.result else { return None };
             Some(ChallengeReply::One(ChallengedToken {
@@ -76,7 +74,7 @@ impl TokenChecker<'_> {
     pub(super) fn decline(
         &self,
         cx: &mut Context<'_>,
-        candidates: &[CheckedToken],
+        candidates: &[Candidate],
     ) -> Result<Option<Verdict>, Stop> {
         let declined = candidates.iter().find_map(|candidate| {
             let CheckResult::Declined { answered, reason } = &candidate.result else { return None };

@@ -1,13 +1,13 @@
 //! Recognizes the last accepted OTP. VPN clients send it again when they reconnect, and that must not lock the token.
 //! The same goes for [`skipped_otps`].
 
-use super::{CandidateToken, CheckedToken, Context, Interruption, TokenChecker};
+use super::{Candidate, Context, Interruption, TokenChecker};
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::token::{AnsweredChallenge, Attempt, skipped_otps};
 
-pub(super) fn audit_note(replayed: &CheckedToken) -> &'static str {
-    let usage = replayed.target.as_ref().map_or(&replayed.usage, |target| &target.usage);
+pub(super) fn audit_note(replayed: &Candidate) -> &'static str {
+    let (.., usage) = replayed.otp_source();
     match skipped_otps::first_skipped(usage) {
         Some(_) => {
             "a restore or recovery skipped this OTP, which does not count as a failure; try the next ones"
@@ -21,18 +21,10 @@ impl TokenChecker<'_> {
     pub(super) fn find_replayed<'c>(
         &mut self,
         cx: &mut Context<'_>,
-        candidates: &'c [CheckedToken],
-    ) -> Result<Option<&'c CheckedToken>, Stop> {
+        candidates: &'c [Candidate],
+    ) -> Result<Option<&'c Candidate>, Stop> {
         for candidate in candidates {
-            let CheckedToken { serial, token, usage, target, .. } = candidate;
-            let subject = CandidateToken {
-                serial,
-                token,
-                usage: usage.clone(),
-                target: target.clone(),
-                is_cloned: false,
-            };
-            match self.is_replay(cx, &subject) {
+            match self.is_replay(cx, candidate) {
                 Ok(true) => return Ok(Some(candidate)),
                 Err(Interruption::Stop(stop)) => return Err(stop),
                 Ok(false)
@@ -45,11 +37,7 @@ impl TokenChecker<'_> {
     /// Returns true if the OTP is a replay. An attempt counts as a replay only if the PIN is correct; otherwise an
     /// attacker could use an old OTP to make unlimited PIN guesses. Resolver passwords are not checked after a wrong
     /// OTP, so the result reveals nothing about them.
-    fn is_replay(
-        &mut self,
-        cx: &mut Context<'_>,
-        subject: &CandidateToken<'_>,
-    ) -> Result<bool, Interruption> {
+    fn is_replay(&mut self, cx: &mut Context<'_>, subject: &Candidate) -> Result<bool, Interruption> {
         if self.login.transaction.is_some()
             && self.is_last_accepted_otp(cx, subject, self.login.submitted.expose())?
         {
@@ -63,7 +51,7 @@ impl TokenChecker<'_> {
     fn is_last_accepted_otp(
         &self,
         cx: &mut Context<'_>,
-        subject: &CandidateToken<'_>,
+        subject: &Candidate,
         otp: &str,
     ) -> Result<bool, Interruption> {
         let token = subject.otp_source();
@@ -76,7 +64,7 @@ impl TokenChecker<'_> {
     fn is_skipped_otp(
         &self,
         cx: &mut Context<'_>,
-        subject: &CandidateToken<'_>,
+        subject: &Candidate,
         attempt: Attempt<'_>,
     ) -> Result<bool, Interruption> {
         if skipped_otps::first_skipped(attempt.usage).is_none() {

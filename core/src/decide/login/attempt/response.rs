@@ -1,6 +1,6 @@
 //! Checks the response to a challenge.
 
-use super::{CandidateToken, CheckResult, Context, Interruption, TokenChecker};
+use super::{Candidate, CheckResult, Context, Interruption, TokenChecker};
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::pin::PinOtpSplit;
 use crate::token::{AnsweredChallenge, ResponseMode, Verification};
@@ -10,7 +10,7 @@ impl TokenChecker<'_> {
     pub(super) fn check_otp_or_response(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut CandidateToken<'_>,
+        subject: &mut Candidate,
     ) -> Result<CheckResult, Interruption> {
         let mut result = self.authenticate(cx, subject)?;
         if let CheckResult::Valid { answered_challenge, .. } = &mut result {
@@ -28,17 +28,12 @@ impl TokenChecker<'_> {
     pub(super) fn check_response(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut CandidateToken<'_>,
+        subject: &mut Candidate,
     ) -> Result<CheckResult, Interruption> {
         if let Some(challenge) = self.login.stateless_challenge {
             let verified = self.verify(cx, subject, self.login.submitted.expose(), Some(challenge))?;
-            return Ok(match verified {
-                Verification::Accepted(proof) => CheckResult::answered(proof, None),
-                Verification::Refused(_)
-                | Verification::Challenged(_)
-                | Verification::Declined { .. }
-                | Verification::Rejected { .. } => CheckResult::WrongAnswer,
-            });
+            let Verification::Accepted(proof) = verified else { return Ok(CheckResult::WrongAnswer) };
+            return Ok(CheckResult::answered(proof, None));
         }
         let challenges = self.open_challenges(cx, subject);
         let split = self.split(subject);
@@ -99,7 +94,7 @@ impl TokenChecker<'_> {
     fn accepts_response_pin(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &mut CandidateToken<'_>,
+        subject: &mut Candidate,
         split: &PinOtpSplit<'_>,
         challenges: &[StoredChallenge],
     ) -> Result<bool, Interruption> {
@@ -114,7 +109,7 @@ impl TokenChecker<'_> {
     fn answers_any_challenge(
         &self,
         cx: &mut Context<'_>,
-        subject: &mut CandidateToken<'_>,
+        subject: &mut Candidate,
         otp: &str,
         challenges: &[StoredChallenge],
     ) -> Result<bool, Interruption> {

@@ -4,7 +4,7 @@
 //! the deferred token is never checked. Otherwise it is checked as usual, so failures count exactly as they do for
 //! other PINs.
 
-use super::{CandidateToken, CheckResult, Context, Interruption, TokenChecker};
+use super::{Candidate, CheckResult, Context, Interruption, TokenChecker};
 use crate::decide::login::verdict::Verdict;
 use crate::decision::Stop;
 use crate::decision::facts::Question;
@@ -33,10 +33,10 @@ impl TokenChecker<'_> {
     pub(super) fn check_pin(
         &mut self,
         cx: &mut Context<'_>,
-        subject: &CandidateToken<'_>,
+        subject: &Candidate,
         pin: &str,
     ) -> Result<bool, Interruption> {
-        match self.pin_check.accepts(cx, subject.serial, subject.token, pin) {
+        match self.pin_check.accepts(cx, &subject.serial, &subject.token, pin) {
             Err(Stop::Ask(Question::VerifyForeignHash { .. }))
                 if !self.may_query_upstream && !self.has_valid_otp(cx, subject) =>
             {
@@ -48,7 +48,7 @@ impl TokenChecker<'_> {
 
     /// Returns the result for a PIN that was not accepted. An overloaded node must not lock out a user who has the
     /// token, so a hash that timed out counts as a failure only if the OTP is wrong.
-    pub(super) fn rejected_pin_result(&self, cx: &Context<'_>, subject: &CandidateToken<'_>) -> CheckResult {
+    pub(super) fn rejected_pin_result(&self, cx: &Context<'_>, subject: &Candidate) -> CheckResult {
         if self.pin_check.last_hash_failed() && self.has_valid_otp(cx, subject) {
             CheckResult::Unavailable
         } else {
@@ -56,7 +56,7 @@ impl TokenChecker<'_> {
         }
     }
 
-    fn has_valid_otp(&self, cx: &Context<'_>, subject: &CandidateToken<'_>) -> bool {
+    fn has_valid_otp(&self, cx: &Context<'_>, subject: &Candidate) -> bool {
         let token = subject.otp_source();
         let rules = subject.rules();
         let otp = rules.normalize_otp(self.split(subject).otp);

@@ -45,43 +45,29 @@ impl CheckResult {
     }
 }
 
-pub(super) struct CheckedToken {
+pub(super) struct Candidate {
     pub(super) serial: Serial,
     pub(super) token: Arc<TokenV1>,
     pub(super) usage: Arc<UsageV1>,
     /// The target, if this is a forward token.
     pub(super) target: Option<Target>,
     pub(super) limits: UsageLimits,
+    /// `Deferred` until the check has ended.
     pub(super) result: CheckResult,
     pub(super) is_cloned: bool,
 }
 
-impl CheckedToken {
-    /// Returns the rules used to verify the OTP. A forward token uses its target's rules.
-    pub(super) fn otp_rules(&self) -> &'static dyn TokenRules {
-        self.target.as_ref().map_or(&self.token, |target| &target.token).token_type.rules()
-    }
-}
-
-pub(super) struct CandidateToken<'t> {
-    pub(super) serial: &'t Serial,
-    pub(super) token: &'t TokenV1,
-    pub(super) usage: Arc<UsageV1>,
-    pub(super) target: Option<Target>,
-    pub(super) is_cloned: bool,
-}
-
-impl CandidateToken<'_> {
+impl Candidate {
     /// Returns the token that verifies the OTP: the forward target if there is one, otherwise this token.
     pub(super) fn otp_token(&self) -> &TokenV1 {
-        self.target.as_ref().map_or(self.token, |target| &target.token)
+        self.target.as_ref().map_or(&*self.token, |target| &*target.token)
     }
 
     /// Like [`Self::otp_token`], with that token's serial and usage.
     pub(super) fn otp_source(&self) -> (&Serial, &TokenV1, &UsageV1) {
         match &self.target {
             Some(target) => (&target.serial, &*target.token, &*target.usage),
-            None => (self.serial, self.token, &*self.usage),
+            None => (&self.serial, &*self.token, &*self.usage),
         }
     }
 
@@ -95,7 +81,7 @@ impl CandidateToken<'_> {
 
     /// Returns true if the PIN is checked locally, as it always is for a forward token.
     pub(super) fn checks_pin(&self) -> bool {
-        self.token.token_type.rules().checks_pin(self.token)
+        self.token.token_type.rules().checks_pin(&self.token)
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::forward_target::update_target;
 use super::state::is_unconfirmed_push;
-use super::{CheckResult, CheckedToken, Context, TokenChecker};
+use super::{Candidate, CheckResult, Context, TokenChecker};
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge;
 use crate::decide::login::verdict::Verdict;
@@ -24,7 +24,7 @@ impl TokenChecker<'_> {
     }
 
     /// Adjusts the results so that one token's challenge or push does not hide a wrong answer for another token.
-    pub(super) fn expose_wrong_answers(&self, candidates: &mut [CheckedToken]) {
+    pub(super) fn expose_wrong_answers(&self, candidates: &mut [Candidate]) {
         let any = |is: fn(&CheckResult) -> bool| candidates.iter().any(|candidate| is(&candidate.result));
         let is_answer = self.ignores_pin() && any(|result| matches!(result, CheckResult::WrongAnswer));
         let is_poll = any(is_unconfirmed_push) && !any(|result| matches!(result, CheckResult::Unavailable));
@@ -49,8 +49,8 @@ impl TokenChecker<'_> {
     pub(super) fn tokens_targeted_by_guess<'c>(
         &mut self,
         cx: &mut Context<'_>,
-        candidates: &'c [CheckedToken],
-    ) -> Result<Vec<&'c CheckedToken>, Stop> {
+        candidates: &'c [Candidate],
+    ) -> Result<Vec<&'c Candidate>, Stop> {
         let is_verified_pin = !self.ignores_pin()
             && candidates.iter().any(|candidate| matches!(candidate.result, CheckResult::Challenged(None)));
         if is_verified_pin || self.find_replayed(cx, candidates)?.is_some() {
@@ -64,7 +64,7 @@ impl TokenChecker<'_> {
     pub(super) fn count_guesses(
         &self,
         cx: &mut Context<'_>,
-        guessed: &[&CheckedToken],
+        guessed: &[&Candidate],
         challenge: Result<Verdict, Stop>,
     ) -> Result<Verdict, Stop> {
         let verdict = match challenge {
@@ -111,16 +111,16 @@ impl TokenChecker<'_> {
 
     /// Returns true if the submitted input counts as a guess against this token, because input in the same format could
     /// have authenticated the user.
-    fn is_guess(&self, candidate: &CheckedToken) -> bool {
+    fn is_guess(&self, candidate: &Candidate) -> bool {
         if matches!(candidate.result, CheckResult::Challenged(Some(_)) | CheckResult::Unavailable) {
             return false;
         }
-        let rules = candidate.otp_rules();
+        let rules = candidate.rules();
         let profile = rules.profile();
         if profile.modes == LoginModes::Challenge && profile.response_mode != ResponseMode::Anytime {
             return matches!(candidate.result, CheckResult::WrongAnswer);
         }
-        let token = candidate.target.as_ref().map_or(&candidate.token, |target| &target.token);
+        let token = candidate.otp_token();
         let split =
             rules.split(token, self.pin_check.mode(), self.prepend_pin, self.login.submitted.expose());
         if split.pin_only {
