@@ -14,7 +14,7 @@ use crate::decide::directory::user::{KnownUser, UserLookup, resolver_ref, split_
 use crate::decide::directory::{outage, prefetch_login};
 use crate::decide::foreign_pin;
 use crate::decide::password::{self, has_encoding_errors};
-use crate::decide::person::account_status::{BlockReason, reported_restriction};
+use crate::decide::person::account_status::{self, reported_restriction};
 use crate::decide::person::administrator::is_in_grace_period;
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
@@ -216,8 +216,8 @@ impl AdminLogin {
             return Ok(None);
         }
         checked_accounts.extend(entry.account.guid);
-        if let Some(block_reason) = BlockReason::check_administrator(cx, &owner, &entry)? {
-            block_reason.record_for(cx, [owner]);
+        if let Some(block_reason) = account_status::check_administrator(cx, &owner, &entry)? {
+            account_status::record_for(cx, block_reason, [owner]);
             return Ok(None);
         }
         // Read the stored credential before checking the password. That way, if the password changes in between, the

@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::decide::admins::roles::store::resulting_policies;
 use crate::decide::admins::session::administrator_from_entry;
 use crate::decide::directory::{UserLookup, user_by_id, user_by_login};
-use crate::decide::person::account_status::BlockReason;
+use crate::decide::person::account_status;
 use crate::decide::rights::grants::Grants;
 use crate::decide::rights::limiting_grants;
 use crate::decide::system::doctor::finding::{AffectedObject, Finding};
@@ -119,7 +119,7 @@ fn may_issue(cx: &mut Context<'_>, account: &Owner) -> Result<bool, Stop> {
     let UserLookup::Entry(entry) = user_by_id(cx, account)? else { return Ok(false) };
     let administrator = administrator_from_entry(&entry, "", &account.resolver);
     let grants = Grants::current(cx, &configuration.policies, &administrator)?;
-    Ok(BlockReason::check_administrator(cx, account, &entry)?.is_none()
+    Ok(account_status::check_administrator(cx, account, &entry)?.is_none()
         && ISSUER_RIGHTS.into_iter().all(|action| grants.has(action))
         && limiting_grants(cx, &administrator)?.is_none())
 }

@@ -15,7 +15,7 @@ use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::known_logins::record_token_login;
 use crate::decide::directory::subject::confirm_holder;
 use crate::decide::directory::user::{KnownUser, UserResolution};
-use crate::decide::person::account_status::{self, BlockReason};
+use crate::decide::person::account_status;
 use crate::decide::person::administrator::is_in_grace_period;
 use crate::decide::person::departure;
 use crate::decide::person::enrollment::Enrollment;
@@ -183,8 +183,8 @@ impl Admission<'_> {
             if !counts_here {
                 return Ok(Some(FailureReason::TokenRealmMismatch));
             }
-            if let Some(reason) = BlockReason::check_token(cx, Some(user), serial)? {
-                return Ok(Some(reason.failure()));
+            if let Some(reason) = account_status::check_token(cx, Some(user), serial)? {
+                return Ok(Some(reason));
             }
             departure::end(cx, serial);
             confirm_holder(cx, user, serial, &token);
@@ -213,9 +213,9 @@ pub(crate) fn upstream_objection(
         return Ok(Some(FailureReason::TokenDisabled));
     }
     if let Some(serial) = copy
-        && let Some(reason) = BlockReason::check_token(cx, Some(user), serial)?
+        && let Some(reason) = account_status::check_token(cx, Some(user), serial)?
     {
-        return Ok(Some(reason.failure()));
+        return Ok(Some(reason));
     }
     if has_lost_forwarding(cx, user) {
         return Ok(Some(FailureReason::UserHasNoToken));
@@ -273,7 +273,8 @@ pub(crate) fn has_lapsed(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial
         token.active && token.owner.as_ref().is_some_and(|owner| user.matches_owner(owner))
     };
     let Some(token) = cx.view.token(serial).filter(is_own) else { return Ok(false) };
-    Ok(!is_valid_at(&token.info, cx.facts.now) || BlockReason::check_token(cx, Some(user), serial)?.is_some())
+    Ok(!is_valid_at(&token.info, cx.facts.now)
+        || account_status::check_token(cx, Some(user), serial)?.is_some())
 }
 
 /// Returns the reason if the token cannot back a session or a forwarded login at the login's application.
@@ -288,7 +289,7 @@ pub(crate) fn lasting_objection(
     let (Some(token), Some(application)) = (token, cx.login.application().cloned()) else {
         return Ok(Some(FailureReason::NoMatchingToken));
     };
-    match BlockReason::check_token(cx, Some(user), serial)?.map(BlockReason::failure) {
+    match account_status::check_token(cx, Some(user), serial)? {
         Some(reason) if reason.is_outage() => {
             return Err(Refusal::Unavailable(reason.sentence().into()).into());
         }

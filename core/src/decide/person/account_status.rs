@@ -25,180 +25,156 @@ use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::account::{AccountRestriction, DISABLED_FIELD, ENABLED_FIELD};
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum BlockReason {
-    Disabled,
-    Expired,
-    Guest,
-    /// By an administrator.
-    Blocked,
-    /// The token belongs to a former holder of the ID.
-    Departed,
-    /// A forward token's target is disabled or out of date, or its owner may not log in.
-    TargetStopped,
-    /// The account no longer exists in the directory.
-    Deleted,
-    /// The account status is unknown because the directory did not respond.
-    Unverified,
+/// Evaluates the account status in a user's entry at the current time.
+fn check_entry(cx: &Context<'_>, entry: &UserEntry) -> Option<FailureReason> {
+    if entry.account.is_disabled {
+        return Some(FailureReason::AccountDisabled);
+    }
+    if entry.account.is_excluded_guest {
+        return Some(FailureReason::GuestAccount);
+    }
+    entry.account.expires_at.is_some_and(|end| end <= cx.facts.now).then_some(FailureReason::AccountExpired)
 }
 
-impl BlockReason {
-    /// Evaluates the account status in a user's entry at the current time.
-    fn from_entry(cx: &Context<'_>, entry: &UserEntry) -> Option<Self> {
-        if entry.account.is_disabled {
-            return Some(Self::Disabled);
-        }
-        if entry.account.is_excluded_guest {
-            return Some(Self::Guest);
-        }
-        entry.account.expires_at.is_some_and(|end| end <= cx.facts.now).then_some(Self::Expired)
-    }
+/// Checks the account of an administrator, which has just been looked up.
+pub(crate) fn check_administrator(
+    cx: &mut Context<'_>,
+    account: &Owner,
+    entry: &Arc<UserEntry>,
+) -> Result<Option<FailureReason>, Stop> {
+    let user = KnownUser::new(entry.clone(), account.clone(), ADMIN_REALM.into(), "");
+    Ok(block::find(cx, &user)?.map(|_| FailureReason::UserBlocked).or_else(|| check_entry(cx, entry)))
+}
 
-    /// Checks the account of an administrator, which has just been looked up.
-    pub(crate) fn check_administrator(
-        cx: &mut Context<'_>,
-        account: &Owner,
-        entry: &Arc<UserEntry>,
-    ) -> Result<Option<Self>, Stop> {
-        let user = KnownUser::new(entry.clone(), account.clone(), ADMIN_REALM.into(), "");
-        Ok(block::find(cx, &user)?.map(|_| Self::Blocked).or_else(|| Self::from_entry(cx, entry)))
+/// Checks every resolver that contains the user. One disabled account is enough to block the login.
+pub(crate) fn check_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<FailureReason>, Stop> {
+    if block::find(cx, user)?.is_some() {
+        return Ok(Some(FailureReason::UserBlocked));
     }
-
-    /// Checks every resolver that contains the user. One disabled account is enough to block the login.
-    pub(crate) fn check_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Self>, Stop> {
-        if block::find(cx, user)?.is_some() {
-            return Ok(Some(Self::Blocked));
-        }
-        // For an administrator's request, the user entries may have come from the user cache, so look up each account
-        // again.
-        if cx.may_use_cache() {
-            for owner in user.owners() {
-                if reports_account_status(cx, &owner.resolver) {
-                    let found = cx.uncached(|cx| user_by_id(cx, owner))?;
-                    if let Some(block_reason) = Self::from_lookup(cx, &found) {
-                        return Ok(Some(block_reason));
-                    }
-                }
-            }
-            return Ok(None);
-        }
-        for owner in &user.aliases {
-            // This lookup already ran when the user was identified, so it needs no new query.
-            if reports_account_status(cx, &owner.resolver)
-                && let UserLookup::Entry(entry) = user_by_login(cx, &owner.resolver, &user.submitted_login)?
-                && let Some(block_reason) = Self::from_entry(cx, &entry)
-            {
-                return Ok(Some(block_reason));
-            }
-        }
-        Ok(Self::from_entry(cx, &user.entry))
-    }
-
-    fn from_lookup(cx: &Context<'_>, found: &UserLookup) -> Option<Self> {
-        match found {
-            UserLookup::Entry(entry) => Self::from_entry(cx, entry),
-            UserLookup::Absent => Some(Self::Deleted),
-            UserLookup::Unavailable(_) => Some(Self::Unverified),
-        }
-    }
-
-    /// Checks whether a token may log `user` in, or else its owner. The user's own status is not checked.
-    pub(crate) fn check_token(
-        cx: &mut Context<'_>,
-        user: Option<&KnownUser>,
-        serial: &Serial,
-    ) -> Result<Option<Self>, Stop> {
-        let Some(token) = cx.view.token(serial) else { return Ok(None) };
-        let reason = match (&token.owner, user) {
-            (None, _) => None,
-            (Some(owner), Some(user)) if user.matches_owner(owner) => {
-                departure::find(cx, serial, Some(&user.entry)).map(|_| Self::Departed)
-            }
-            (Some(owner), _) => {
-                let (reason, entry) = Self::check_owner(cx, serial, &token, owner)?;
-                // Name the user, so that a search of the audit log finds the row.
-                if let Some(entry) = entry.filter(|_| reason.is_some() && cx.audit.user.is_empty()) {
-                    cx.audit.user = entry.login.as_str().into();
-                    cx.audit.account = account_of(owner);
-                }
-                reason.filter(|reason| {
-                    *reason != Self::Unverified || reports_account_status(cx, &owner.resolver)
-                })
-            }
-        };
-        let Some((serial, target)) = cx.view.forward_target(&token).filter(|_| reason.is_none()) else {
-            return Ok(reason);
-        };
-        if !target.active || !is_valid_at(&target.info, cx.facts.now) {
-            return Ok(Some(Self::TargetStopped));
-        }
-        let Some(owner) = &target.owner else { return Ok(None) };
-        let (reason, _) = Self::check_owner(cx, &serial, &target, owner)?;
-        Ok(reason.map(|reason| if reason == Self::Unverified { reason } else { Self::TargetStopped }))
-    }
-
-    /// Looks up and checks a token's owner. A block in any of the token's realms counts.
-    fn check_owner(
-        cx: &mut Context<'_>,
-        serial: &Serial,
-        token: &TokenV1,
-        owner: &Owner,
-    ) -> Result<(Option<Self>, Option<Arc<UserEntry>>), Stop> {
-        let has_status = reports_account_status(cx, &owner.resolver);
-        let found =
-            match is_deleted(cx, &owner.resolver) {
-                true => UserLookup::Absent,
-                false => cx.uncached(|cx| {
-                    if has_status { user_by_id(cx, owner) } else { look_up_elsewhere(cx, owner) }
-                })?,
-            };
-        let mut reason = Self::from_lookup(cx, &found);
-        let entry = if let UserLookup::Entry(entry) = found { Some(entry) } else { None };
-        if reason.is_some_and(|reason| has_status || reason != Self::Unverified) {
-            return Ok((reason, entry));
-        }
-        reason = departure::find(cx, serial, entry.as_deref()).map(|_| Self::Departed).or(reason);
-        if cx.view.configuration().has_suspensions {
-            let login =
-                entry.as_ref().map(|entry| entry.login.clone()).or_else(|| last_known_login(cx, serial));
-            for realm in if token.realms.is_empty() { realms_of(cx, owner) } else { token.realms.clone() } {
-                let user = KnownUser::recorded(owner, login.as_deref().unwrap_or_default(), realm);
-                if token.is_valid_in(&user.realm) && block::find(cx, &user)?.is_some() {
-                    reason = Some(Self::Blocked);
+    // For an administrator's request, the user entries may have come from the user cache, so look up each account
+    // again.
+    if cx.may_use_cache() {
+        for owner in user.owners() {
+            if reports_account_status(cx, &owner.resolver) {
+                let found = cx.uncached(|cx| user_by_id(cx, owner))?;
+                if let Some(reason) = check_lookup(cx, &found) {
+                    return Ok(Some(reason));
                 }
             }
         }
-        Ok((reason, entry))
+        return Ok(None);
     }
-
-    pub(crate) const fn failure(self) -> FailureReason {
-        match self {
-            Self::Disabled => FailureReason::AccountDisabled,
-            Self::Expired => FailureReason::AccountExpired,
-            Self::Guest => FailureReason::GuestAccount,
-            Self::Blocked => FailureReason::UserBlocked,
-            Self::Departed => FailureReason::TokenSuspended,
-            Self::TargetStopped => FailureReason::ForwardTargetStopped,
-            Self::Deleted => FailureReason::UnknownUser,
-            Self::Unverified => FailureReason::ResolverUnavailable,
+    for owner in &user.aliases {
+        // This lookup already ran when the user was identified, so it needs no new query.
+        if reports_account_status(cx, &owner.resolver)
+            && let UserLookup::Entry(entry) = user_by_login(cx, &owner.resolver, &user.submitted_login)?
+            && let Some(reason) = check_entry(cx, &entry)
+        {
+            return Ok(Some(reason));
         }
     }
+    Ok(check_entry(cx, &user.entry))
+}
 
-    /// Writes the reason to the audit row.
-    pub(crate) fn record(self, cx: &mut Context<'_>) {
-        let reason = self.failure();
-        if !cx.audit.action_detail.ends_with(reason.sentence()) {
-            cx.record_failure_reason(reason);
+fn check_lookup(cx: &Context<'_>, found: &UserLookup) -> Option<FailureReason> {
+    match found {
+        UserLookup::Entry(entry) => check_entry(cx, entry),
+        UserLookup::Absent => Some(FailureReason::UnknownUser),
+        UserLookup::Unavailable(_) => Some(FailureReason::ResolverUnavailable),
+    }
+}
+
+/// Checks whether a token may log `user` in, or else its owner. The user's own status is not checked.
+/// A forward token also needs a target that is enabled and valid, and whose owner may log in.
+pub(crate) fn check_token(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    serial: &Serial,
+) -> Result<Option<FailureReason>, Stop> {
+    let Some(token) = cx.view.token(serial) else { return Ok(None) };
+    let reason = match (&token.owner, user) {
+        (None, _) => None,
+        (Some(owner), Some(user)) if user.matches_owner(owner) => {
+            departure::find(cx, serial, Some(&user.entry)).map(|_| FailureReason::TokenSuspended)
+        }
+        (Some(owner), _) => {
+            let (reason, entry) = check_owner(cx, serial, &token, owner)?;
+            // Name the user, so that a search of the audit log finds the row.
+            if let Some(entry) = entry.filter(|_| reason.is_some() && cx.audit.user.is_empty()) {
+                cx.audit.user = entry.login.as_str().into();
+                cx.audit.account = account_of(owner);
+            }
+            reason.filter(|reason| {
+                *reason != FailureReason::ResolverUnavailable || reports_account_status(cx, &owner.resolver)
+            })
+        }
+    };
+    let Some((serial, target)) = cx.view.forward_target(&token).filter(|_| reason.is_none()) else {
+        return Ok(reason);
+    };
+    if !target.active || !is_valid_at(&target.info, cx.facts.now) {
+        return Ok(Some(FailureReason::ForwardTargetStopped));
+    }
+    let Some(owner) = &target.owner else { return Ok(None) };
+    let (reason, _) = check_owner(cx, &serial, &target, owner)?;
+    Ok(reason.map(|reason| {
+        if reason == FailureReason::ResolverUnavailable {
+            reason
+        } else {
+            FailureReason::ForwardTargetStopped
+        }
+    }))
+}
+
+/// Looks up and checks a token's owner. A block in any of the token's realms counts.
+fn check_owner(
+    cx: &mut Context<'_>,
+    serial: &Serial,
+    token: &TokenV1,
+    owner: &Owner,
+) -> Result<(Option<FailureReason>, Option<Arc<UserEntry>>), Stop> {
+    let has_status = reports_account_status(cx, &owner.resolver);
+    let found = match is_deleted(cx, &owner.resolver) {
+        true => UserLookup::Absent,
+        false => {
+            cx.uncached(|cx| if has_status { user_by_id(cx, owner) } else { look_up_elsewhere(cx, owner) })?
+        }
+    };
+    let mut reason = check_lookup(cx, &found);
+    let entry = if let UserLookup::Entry(entry) = found { Some(entry) } else { None };
+    if reason.is_some_and(|reason| has_status || reason != FailureReason::ResolverUnavailable) {
+        return Ok((reason, entry));
+    }
+    reason = departure::find(cx, serial, entry.as_deref()).map(|_| FailureReason::TokenSuspended).or(reason);
+    if cx.view.configuration().has_suspensions {
+        let login = entry.as_ref().map(|entry| entry.login.clone()).or_else(|| last_known_login(cx, serial));
+        for realm in if token.realms.is_empty() { realms_of(cx, owner) } else { token.realms.clone() } {
+            let user = KnownUser::recorded(owner, login.as_deref().unwrap_or_default(), realm);
+            if token.is_valid_in(&user.realm) && block::find(cx, &user)?.is_some() {
+                reason = Some(FailureReason::UserBlocked);
+            }
         }
     }
+    Ok((reason, entry))
+}
 
-    /// Like [`Self::record`]. The sessions of a disabled or expired account end with the request, so that they do not
-    /// return with the account.
-    pub(crate) fn record_for(self, cx: &mut Context<'_>, accounts: impl IntoIterator<Item = Owner>) {
-        self.record(cx);
-        if matches!(self, Self::Disabled | Self::Expired) {
-            cx.disabled_accounts.extend(accounts);
-        }
+/// Writes the reason to the audit row.
+pub(crate) fn record_once(cx: &mut Context<'_>, reason: FailureReason) {
+    if !cx.audit.action_detail.ends_with(reason.sentence()) {
+        cx.record_failure_reason(reason);
+    }
+}
+
+/// Like [`record_once`]. The sessions of a disabled or expired account end with the request, so that they do not
+/// return with the account.
+pub(crate) fn record_for(
+    cx: &mut Context<'_>,
+    reason: FailureReason,
+    accounts: impl IntoIterator<Item = Owner>,
+) {
+    record_once(cx, reason);
+    if matches!(reason, FailureReason::AccountDisabled | FailureReason::AccountExpired) {
+        cx.disabled_accounts.extend(accounts);
     }
 }
 
@@ -239,16 +215,16 @@ fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
 
 /// Returns true if the directory allows a user to log in. If not, the audit row says why.
 pub(crate) fn account_status_allows(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    let Some(block_reason) = BlockReason::check_user(cx, user)? else { return Ok(true) };
-    block_reason.record_for(cx, user.owners().cloned());
+    let Some(reason) = check_user(cx, user)? else { return Ok(true) };
+    record_for(cx, reason, user.owners().cloned());
     Ok(false)
 }
 
 /// Like [`account_status_allows`], for a token that a login names without a user.
 pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(true) };
-    let Some(block_reason) = BlockReason::check_token(cx, None, serial)? else { return Ok(true) };
-    block_reason.record_for(cx, token.owner.clone());
+    let Some(reason) = check_token(cx, None, serial)? else { return Ok(true) };
+    record_for(cx, reason, token.owner.clone());
     if cx.audit.serial.is_empty() {
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = token.token_type.stored_name().into();

@@ -12,7 +12,7 @@ use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, iden
 use crate::decide::enrollment::link::link_url;
 use crate::decide::enrollment::pending;
 use crate::decide::messages::notifications::compose_link_email;
-use crate::decide::person::account_status::BlockReason;
+use crate::decide::person::account_status;
 use crate::decide::person::enrollment::has_factor_in_realm;
 use crate::decide::rights::protected_owners;
 use crate::decide::stored::sessions::{self, SessionKind};
@@ -108,7 +108,7 @@ fn find_user(
     let resolution = identify_user(cx, &params)?;
     check_resolvers(cx, job)?;
     let UserResolution::Known(user) = resolution else { return Ok(None) };
-    Ok((user.realm == job.realm && BlockReason::check_user(cx, &user)?.is_none()).then_some(user))
+    Ok((user.realm == job.realm && account_status::check_user(cx, &user)?.is_none()).then_some(user))
 }
 
 fn check_resolvers(cx: &Context<'_>, job: &InvitationJobV1) -> Result<(), Refusal> {

@@ -16,7 +16,7 @@ use crate::decide::directory::user::{
 use crate::decide::enrollment::pending::{
     INVITED_BY_PREFIX, is_first_factor_only, open_invitation_with_expiry,
 };
-use crate::decide::person::account_status::BlockReason;
+use crate::decide::person::account_status;
 use crate::decide::rights::{require_enroll_permission, require_unprotected_users};
 use crate::decide::stored::invitation_jobs::{all_jobs, job_key};
 use crate::decide::stored::tokens::change_token;
@@ -142,7 +142,7 @@ fn active_administrator(
     let account = entry.account_in(resolver);
     let is_gone = (is_local_admin_resolver(resolver)
         && is_younger(cx, &Key::Admin(entry.login.as_str().into()), issued))
-        || BlockReason::check_administrator(cx, &account, &entry)?.is_some();
+        || account_status::check_administrator(cx, &account, &entry)?.is_some();
     Ok((!is_gone).then(|| administrator_from_entry(&entry, "", resolver)))
 }
 

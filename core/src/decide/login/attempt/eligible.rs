@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::application;
-use crate::decide::person::account_status::{BlockReason, allows_token};
+use crate::decide::person::account_status::{self, allows_token};
 use crate::decide::person::factor::is_lost;
 use crate::decision::Stop;
 use crate::user::Serial;
@@ -22,7 +22,7 @@ pub(crate) fn eligible_tokens<'s>(
     for serial in serials {
         let is_allowed = match user {
             Some(_) => {
-                BlockReason::check_token(cx, user, serial)?.inspect(|found| block = Some(*found)).is_none()
+                account_status::check_token(cx, user, serial)?.inspect(|found| block = Some(*found)).is_none()
             }
             None => allows_token(cx, serial)?,
         };
@@ -32,7 +32,7 @@ pub(crate) fn eligible_tokens<'s>(
     }
     if eligible.is_empty() && !serials.is_empty() {
         if let Some(block) = block {
-            block.record(cx);
+            account_status::record_once(cx, block);
         }
         return Ok(None);
     }
