@@ -1,21 +1,23 @@
 //! `/migration`: receives the tokens, administrators and policies that `tessera migrate` reads from another server.
 
-pub(crate) mod users;
-
 use serde::de::DeserializeOwned;
 use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, Text, optional, required, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::filled;
-use tessera_api_http::params::{Params, invalid_param};
+use tessera_api_http::params::{Params, filled, invalid_param};
+use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::migration::admins::{MigrateAdmins, SourceAdmin};
 use tessera_core::decide::migration::compare::CompareTokens;
 use tessera_core::decide::migration::outcome::Outcome;
 use tessera_core::decide::migration::policies::{MigratePolicies, SourcePolicy};
 use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::decide::migration::tokens::MigrateTokens;
+use tessera_core::decide::migration::users::ListUsers;
 use tessera_core::decision::Refusal;
 use tessera_node::run_blocking;
 use tessera_proto::migration as proto;
+
+use crate::linotp::system::resolver::definition;
 
 const MIB: usize = 1024 * 1024;
 const TOKEN_LIMITS: BatchLimits = BatchLimits { items: 500, mebibytes: 16 };
@@ -120,4 +122,29 @@ fn results(names: Vec<String>, outcomes: Vec<Outcome>) -> Vec<proto::MigrationRe
         error: if let Outcome::Failed(refusal) = outcome { Some(refusal.to_string()) } else { None },
     });
     rows.collect()
+}
+
+pub(crate) const USERS: Doc =
+    Doc::new("Lists the logins and IDs of all users of a resolver.", &[value::<proto::ListedUsers>()])
+        .with_params(&[&[
+            required("name", Text, "the resolver"),
+            optional(
+                "type",
+                Text,
+                "the type of a resolver that is not saved yet, as for `/system/setResolver`",
+            ),
+        ]])
+        .extra_params("a type-specific parameter, such as `fileName` or `LDAPURI`")
+        .listing();
+
+pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
+    let roster = call.run(ListUsers(definition(&call))).await?;
+    let users = roster.users().iter().map(|user| proto::ListedUser {
+        id: user.user_id.to_string(),
+        login: user.login.to_string(),
+        ignores_case: user.ignores_case,
+    });
+    Ok(run_blocking(|| {
+        reply::value(proto::ListedUsers { users: users.collect(), complete: !roster.is_truncated })
+    }))
 }

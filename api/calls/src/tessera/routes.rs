@@ -8,16 +8,12 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 use tessera_core::context::Request;
-use tessera_core::policy::catalogue::{access, cluster};
+use tessera_core::policy::catalogue::{access, cluster as cluster_right};
 use tessera_proto::{self as proto, Operation, Route};
 
-use super::admins::{self, api_keys, roles};
-use super::applications::{self, listing, signing_keys};
-use super::cluster::{backup, keys, members, setup};
-use super::migration::{self, users as migrated_users};
 use super::{
-    audit, block, blocked_sources, config, consistency, doctor, group_list, impact, invitations, leavers,
-    login_stats, lost_rights, radius_clients, sinks, undo, user_status, why,
+    admins, applications, audit, cluster, config, consistency, doctor, invitations, leavers, migration,
+    setup, sinks, undo, users,
 };
 
 const READ: Access = requires_action(&access::READ);
@@ -48,18 +44,18 @@ async fn confirm<O: Operation<Reply = bool> + Request<Reply = ()>>(
 fn system(table: RouteTable) -> RouteTable {
     const DOCUMENT: &[Content] = &[value::<JsonObject>()];
     table
-        .operation(READ, listing::list)
+        .operation(READ, applications::list)
         .operation(WRITE, applications::set)
         .operation(WRITE, applications::remove)
         .operation(WRITE, applications::add_key)
         .operation(WRITE, applications::revoke_key)
         .operation(WRITE, applications::test_application)
-        .operation(READ, signing_keys::list)
-        .operation(WRITE, signing_keys::rotate)
-        .operation(READ, radius_clients::list)
-        .operation(WRITE, radius_clients::set)
-        .operation_at(proto::RemoveRadiusClient::ROUTE, WRITE, BOOLEAN, radius_clients::remove)
-        .operation(WRITE, radius_clients::test_radius_client)
+        .operation(READ, applications::list_signing_keys)
+        .operation(WRITE, applications::rotate_signing_keys)
+        .operation(READ, applications::list_radius_clients)
+        .operation(WRITE, applications::set_radius_client)
+        .operation_at(proto::RemoveRadiusClient::ROUTE, WRITE, BOOLEAN, applications::remove_radius_client)
+        .operation(WRITE, applications::test_radius_client)
         .operation(READ, doctor::doctor)
         .operation(READ, config::history)
         .operation(READ, config::diff)
@@ -72,8 +68,8 @@ fn system(table: RouteTable) -> RouteTable {
         .operation(WRITE, sinks::set)
         .operation(WRITE, confirm::<proto::RemoveSink>)
         .operation(WRITE, sinks::send_test)
-        .operation(READ, blocked_sources::list)
-        .operation(WRITE, blocked_sources::unblock)
+        .operation(READ, users::list_blocked_sources)
+        .operation(WRITE, users::unblock_source)
         .operation(requires_action(&access::VIEW), audit::key)
         .operation(requires_action(&access::VIEW), audit::status)
         .operation(requires_action(&access::MIGRATE_RESOLVER), run::<proto::ReplaceResolver>)
@@ -82,15 +78,15 @@ fn system(table: RouteTable) -> RouteTable {
 fn users(table: RouteTable) -> RouteTable {
     const LIST_OR_CSV: &[Content] = &[value::<proto::UserStatusList>(), Content::Other("text/csv")];
     table
-        .operation(ADMIN_CHECKED_IN_HANDLER, why::why)
-        .operation(ADMIN_CHECKED_IN_HANDLER, block::block)
-        .operation(ADMIN_CHECKED_IN_HANDLER, block::unblock)
-        .operation(ADMIN_CHECKED_IN_HANDLER, block::end_sessions)
+        .operation(ADMIN_CHECKED_IN_HANDLER, users::why)
+        .operation(ADMIN_CHECKED_IN_HANDLER, users::block)
+        .operation(ADMIN_CHECKED_IN_HANDLER, users::unblock)
+        .operation(ADMIN_CHECKED_IN_HANDLER, users::end_sessions)
         .operation(ADMIN_CHECKED_IN_HANDLER, undo::list)
         .operation(ADMIN_CHECKED_IN_HANDLER, undo::restore)
         .operation(ADMIN_CHECKED_IN_HANDLER, confirm::<proto::PurgeToken>)
-        .operation(ADMIN_CHECKED_IN_HANDLER, group_list::list)
-        .operation_at(proto::ListUserStatus::ROUTE, ADMIN_CHECKED_IN_HANDLER, LIST_OR_CSV, user_status::list)
+        .operation(ADMIN_CHECKED_IN_HANDLER, users::list_groups)
+        .operation_at(proto::ListUserStatus::ROUTE, ADMIN_CHECKED_IN_HANDLER, LIST_OR_CSV, users::list_status)
         .operation(ADMIN_CHECKED_IN_HANDLER, invitations::list)
         .operation(ADMIN_CHECKED_IN_HANDLER, invitations::show)
         .operation(ADMIN_CHECKED_IN_HANDLER, invitations::start)
@@ -109,18 +105,18 @@ fn admins(table: RouteTable) -> RouteTable {
         .operation_at(proto::AddAdmin::ROUTE, WRITE, ADDED, admins::add)
         .operation(WRITE, admins::set_password)
         .operation(WRITE, admins::remove)
-        .operation(READ, roles::list)
+        .operation(READ, admins::list_roles)
         .operation_at(
             Route { path: "/admins/roles/add", ..proto::AddAdmin::ROUTE },
             WRITE,
             ADDED,
             admins::add,
         )
-        .operation_at(proto::SetRole::ROUTE, WRITE, ASSIGNED, roles::set)
+        .operation_at(proto::SetRole::ROUTE, WRITE, ASSIGNED, admins::set_role)
         .operation(WRITE, run::<proto::RemoveRole>)
-        .operation(READ, api_keys::list)
+        .operation(READ, admins::list_keys)
         .operation(WRITE, run::<proto::CreateApiKey>)
-        .operation_at(proto::RevokeApiKey::ROUTE, WRITE, BOOLEAN, api_keys::revoke)
+        .operation_at(proto::RevokeApiKey::ROUTE, WRITE, BOOLEAN, admins::revoke_key)
 }
 
 fn migration(table: RouteTable) -> RouteTable {
@@ -136,31 +132,31 @@ fn migration(table: RouteTable) -> RouteTable {
 
 fn cluster(table: RouteTable) -> RouteTable {
     table
-        .operation(requires_action_local(&cluster::READ), members::status)
+        .operation(requires_action_local(&cluster_right::READ), cluster::status)
         .operation(WRITE, setup::token)
         .operation(Open, setup::info)
         .operation(Open, setup::redeem)
-        .operation(requires_action(&cluster::MEMBERS), members::token)
-        .operation(requires_action(&cluster::MEMBERS), members::remove)
-        .operation(requires_action(&cluster::MEMBERS), members::leave)
-        .operation(requires_action(&cluster::MEMBERS), members::transfer)
-        .operation(requires_action(&cluster::MAINTENANCE), members::snapshot)
-        .operation(requires_action(&cluster::MAINTENANCE), consistency::compare)
-        .operation(requires_action(&cluster::BACKUP), confirm::<proto::ConfirmBackup>)
-        .operation(requires_action(&cluster::READ), keys::status)
-        .operation(requires_action(&cluster::KEYS), keys::rotate)
+        .operation(requires_action(&cluster_right::MEMBERS), cluster::join_token)
+        .operation(requires_action(&cluster_right::MEMBERS), cluster::remove)
+        .operation(requires_action(&cluster_right::MEMBERS), cluster::leave)
+        .operation(requires_action(&cluster_right::MEMBERS), cluster::transfer)
+        .operation(requires_action(&cluster_right::MAINTENANCE), cluster::snapshot)
+        .operation(requires_action(&cluster_right::MAINTENANCE), consistency::compare)
+        .operation(requires_action(&cluster_right::BACKUP), confirm::<proto::ConfirmBackup>)
+        .operation(requires_action(&cluster_right::READ), cluster::key_status)
+        .operation(requires_action(&cluster_right::KEYS), cluster::rotate_keys)
 }
 
 /// These take LinOTP's parameters, stream their reply, address one node, or have no call in the client.
 fn irregular(table: RouteTable) -> RouteTable {
     routes! { table;
-        Get "/admin/loginstats", ADMIN_CHECKED_IN_HANDLER => login_stats::{show, SHOW};
-        Post "/system/previewImpact", WRITE => impact::{preview, PREVIEW};
-        Post "/system/previewLostRights", WRITE => lost_rights::{preview, PREVIEW};
-        Post "/migration/users", WRITE => migrated_users::{users, USERS};
-        Get "/cluster/states", requires_action_local(&cluster::READ) => consistency::{get_state_digests, STATES};
-        Get "/cluster/history", requires_action_local(&cluster::READ) => consistency::{check_audit_log, CHECK_AUDIT_LOG};
-        Post "/cluster/history/sign", requires_action(&cluster::READ) => consistency::{sign_audit_log, SIGN};
-        Post "/cluster/backup", requires_action(&cluster::BACKUP) => backup::{backup, BACKUP};
+        Get "/admin/loginstats", ADMIN_CHECKED_IN_HANDLER => audit::{login_stats, LOGIN_STATS};
+        Post "/system/previewImpact", WRITE => config::{preview_impact, PREVIEW_IMPACT};
+        Post "/system/previewLostRights", WRITE => config::{preview_lost_rights, PREVIEW_LOST_RIGHTS};
+        Post "/migration/users", WRITE => migration::{users, USERS};
+        Get "/cluster/states", requires_action_local(&cluster_right::READ) => consistency::{get_state_digests, STATES};
+        Get "/cluster/history", requires_action_local(&cluster_right::READ) => consistency::{check_audit_log, CHECK_AUDIT_LOG};
+        Post "/cluster/history/sign", requires_action(&cluster_right::READ) => consistency::{sign_audit_log, SIGN};
+        Post "/cluster/backup", requires_action(&cluster_right::BACKUP) => cluster::{backup, BACKUP};
     }
 }

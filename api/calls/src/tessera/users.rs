@@ -1,20 +1,126 @@
-//! `/admin/why`: explains why a user cannot log in.
+//! Users and their access: enrollment status, groups, blocks, and why a login fails.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::filled;
+use tessera_api_http::params::{filled, invalid_param};
+use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::recent::{Unread, newest_rows};
 use tessera_api_ops::login_outcome::expected_login;
 use tessera_api_ops::person;
+use tessera_api_ops::user_status::{all_users, export, methods};
 use tessera_core::audit::account::Accounts;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::diagnosis::{Diagnose, DiagnosedToken};
+use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::dry_run::{Outcome, Rejection};
 use tessera_core::decide::person::PersonStatus;
+use tessera_core::decide::protection::spraying::UNBLOCK_ACTION;
+use tessera_core::decide::rollout::group_list::ListGroups;
+use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
+use tessera_core::decide::system::blocked_sources::ListBlockedSources;
+use tessera_core::decide::tokens::revocation::user::EndSessions;
+use tessera_core::decide::user_status::UserStatus;
+use tessera_core::decide::users::block_user::SetBlocked;
+use tessera_core::resolver::roster::Freshness;
 use tessera_node::audit::CheckedAuditRow;
 use tessera_proto as proto;
 use tessera_texts::Language;
+
+const DEFAULT_LIMIT: usize = 100;
+const LIMIT_MAX: usize = 10_000;
+
+pub(crate) async fn list_status(call: Call, request: proto::ListUserStatus) -> Result<Reply, Failure> {
+    let all = all_users(&request);
+    if request.outform.as_deref() == Some("csv") {
+        return export(call, all).await;
+    }
+    let limit = request.limit.unwrap_or(DEFAULT_LIMIT);
+    if limit > LIMIT_MAX {
+        return Err(invalid_param("limit", format!("must be at most {LIMIT_MAX}")).into());
+    }
+    let page = call.run(ListUserStatus { offset: request.offset, limit, ..all }).await?;
+    Ok(reply::value(proto::UserStatusList {
+        users: page.rows.iter().map(user_with_status).collect(),
+        total: page.total,
+        counts: UserStatus::ALL
+            .map(|status| (status.name().to_owned(), page.counts.get(Some(status))))
+            .into(),
+        without_email: page.without_email,
+        groups: page.groups.iter().map(ToString::to_string).collect(),
+        unavailable_resolvers: Vec::from_iter(page.unavailable_resolvers),
+        truncated_resolvers: Vec::from_iter(page.truncated_resolvers),
+        records_last_login: Some(page.records_last_login),
+    }))
+}
+
+fn user_with_status(row: &UserRow) -> proto::UserWithStatus {
+    proto::UserWithStatus {
+        username: row.user.login.to_string(),
+        realm: row.realm.to_string(),
+        name: row.user.full_name(),
+        email: row.user.email.to_string(),
+        status: row.status.map(UserStatus::name).map(str::to_owned),
+        methods: methods(row).into_iter().map(str::to_owned).collect(),
+        last_login: row.last_login.map(timestamp),
+    }
+}
+
+pub(crate) async fn list_groups(call: Call, request: proto::ListGroups) -> Result<proto::GroupList, Failure> {
+    let realm = request.realm.unwrap_or_default();
+    let freshness = if request.refresh { Freshness::Current } else { Freshness::Cached };
+    let list = call.run(ListGroups { realm, freshness }).await?;
+    let groups = list.groups.iter().map(|listed| proto::DirectoryGroup {
+        name: listed.group.name.to_string(),
+        resolver: listed.group.resolver.to_string(),
+        id: listed.group.id.to_string(),
+        full_name: listed.full_name.to_string(),
+        members: listed.members,
+    });
+    Ok(proto::GroupList {
+        groups: groups.collect(),
+        unavailable_resolvers: list.unavailable_resolvers.iter().map(ToString::to_string).collect(),
+        truncated_resolvers: list.truncated_resolvers.iter().map(ToString::to_string).collect(),
+    })
+}
+
+pub(crate) async fn block(call: Call, request: proto::BlockUser) -> Result<proto::UserBlock, Failure> {
+    call.run(SetBlocked { user: user_params(request.user), is_blocked: true, same_as: None }).await
+}
+
+pub(crate) async fn unblock(call: Call, request: proto::UnblockUser) -> Result<proto::UserBlock, Failure> {
+    let (user, same_as) = (user_params(request.user), filled(request.same_as));
+    call.run(SetBlocked { user, is_blocked: false, same_as }).await
+}
+
+pub(crate) async fn end_sessions(
+    call: Call,
+    request: proto::EndSessions,
+) -> Result<proto::EndedSessions, Failure> {
+    call.run(EndSessions { user: user_params(request.user) }).await
+}
+
+fn user_params(user: proto::UserRef) -> UserParams {
+    UserParams { user: user.login, realm: filled(user.realm), res_conf: filled(user.resolver) }
+}
+
+pub(crate) async fn list_blocked_sources(
+    call: Call,
+    _: proto::ListBlockedSources,
+) -> Result<proto::BlockedSources, Failure> {
+    let list = call.run(ListBlockedSources).await?;
+    let sources = list.iter().map(|(source, block)| proto::BlockedSource {
+        source: source.to_string(),
+        users: block.users,
+        blocked_at: timestamp(block.blocked_at),
+        blocked_until: timestamp(block.expires_at),
+    });
+    Ok(proto::BlockedSources { enabled: true, sources: sources.collect() })
+}
+
+pub(crate) async fn unblock_source(call: Call, request: proto::UnblockSource) -> Result<bool, Failure> {
+    call.run_as_action(UNBLOCK_ACTION, request).await
+}
 
 pub(crate) async fn why(call: Call, request: proto::DiagnoseUser) -> Result<proto::Diagnosis, Failure> {
     let application = filled(request.application).as_deref().map(Into::into);
