@@ -35,13 +35,11 @@ pub(crate) fn routes(shared: &Arc<SharedState>) -> Routes {
 const ROOT: Doc = Doc::new("Redirects to the web UI.", &[Content::Other("text/html")])
     .statuses(&[(302, "Redirect to the web UI."), (404, "The web UI is disabled.")]);
 
-/// `GET /`: redirects to the configured page, or to the admin UI.
+/// `GET /`: redirects to the admin UI.
 async fn root(call: Call) -> Result<Reply, Failure> {
-    let settings = &call.shared.settings;
-    let pages = if settings.is_disabled("/manage/") { "" } else { "/manage/" };
-    let target = if settings.root_redirect.is_empty() { pages } else { settings.root_redirect.as_str() };
-    Ok(match HeaderValue::from_str(target).ok().filter(|location| !location.is_empty()) {
-        Some(location) => Reply::empty(StatusCode::FOUND, ReplyOutcome::Ok).header(LOCATION, location),
-        None => plain_page(StatusCode::NOT_FOUND, "The requested URL was not found."),
-    })
+    if call.shared.settings.is_disabled("/manage/") {
+        return Ok(plain_page(StatusCode::NOT_FOUND, "The requested URL was not found."));
+    }
+    Ok(Reply::empty(StatusCode::FOUND, ReplyOutcome::Ok)
+        .header(LOCATION, HeaderValue::from_static("/manage/")))
 }

@@ -102,11 +102,10 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         };
     }
     let method = if endpoint.methods == Methods::AnyAsPost { Method::POST } else { parts.method.clone() };
-    let form_csrf = call.params.control().csrf_token.as_deref();
     let credentials = RequestCredentials {
         method: &method,
         headers: &parts.headers,
-        form_csrf: form_csrf.filter(|_| call.shared.settings.csrf_from_form || endpoint.is_page),
+        form_csrf: call.params.control().csrf_token.as_deref(),
         legacy_id: call
             .params
             .control()

@@ -261,7 +261,7 @@ fn caller(
     params: &Params,
     id: RequestId,
 ) -> Caller {
-    let parameter = params.control().client.as_deref().filter(|_| shared.settings.client_from_parameter);
+    let parameter = params.control().client.as_deref();
     let sources = address_sources(shared, configuration, (peer, parts), parameter);
     let (client, client_kind) = sources.address_and_kind();
     Caller {

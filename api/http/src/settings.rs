@@ -16,13 +16,8 @@ pub const BODY_BYTES_MAX: usize = 1024 * 1024;
 pub struct ApiSettings {
     /// Proxies whose `X-Forwarded-For` is trusted (`TRUSTED_PROXIES`).
     pub trusted_proxies: Vec<Network>,
-    /// Whether callers listed in `mayOverwriteClient` may override the address with the `client` parameter
-    /// (`GET_CLIENT_ADDRESS_FROM_POST_DATA`).
-    pub client_from_parameter: bool,
     /// Whether cookies have the `Secure` attribute (`SESSION_COOKIE_SECURE`).
     pub cookie_secure: bool,
-    /// Whether cookies end with the browser session (`JWT_SESSION_COOKIE`).
-    pub cookie_session: bool,
     /// How long a session is valid (`JWT_ACCESS_TOKEN_EXPIRES`); zero means forever.
     pub session_lifetime: Duration,
     /// The maximum session lifetime from sign-in, regardless of renewals.
@@ -31,10 +26,6 @@ pub struct ApiSettings {
     pub session_refresh: Duration,
     /// How long to cache a resolver's confirmation that an administrator still exists with the same password.
     pub revalidation_ttl: Duration,
-    /// Whether a form field may carry the CSRF token (`JWT_CSRF_CHECK_FORM`).
-    pub csrf_from_form: bool,
-    /// Where `/` redirects (`SITE_ROOT_REDIRECT`); disabled if empty.
-    pub root_redirect: String,
     /// Networks that may read `/metrics` without an API key.
     pub metrics_clients: Vec<Network>,
     /// Rate limits for failed logins.
@@ -58,15 +49,11 @@ impl Default for ApiSettings {
     fn default() -> Self {
         Self {
             trusted_proxies: Vec::new(),
-            client_from_parameter: true,
             cookie_secure: true,
-            cookie_session: false,
             session_lifetime: Duration::from_secs(1800),
             session_max_lifetime: Duration::from_secs(12 * 3600),
             session_refresh: Duration::from_secs(300),
             revalidation_ttl: Duration::from_secs(10),
-            csrf_from_form: true,
-            root_redirect: String::new(),
             metrics_clients: ["127.0.0.0/8", "::1"].iter().filter_map(|text| text.parse().ok()).collect(),
             limits: Limits::default(),
             https: false,
@@ -81,7 +68,7 @@ impl Default for ApiSettings {
 
 impl ApiSettings {
     pub const fn cookie_options(&self) -> CookieOptions {
-        CookieOptions { secure: self.cookie_secure, session: self.cookie_session }
+        CookieOptions { secure: self.cookie_secure }
     }
 
     pub const fn lifetime(&self) -> Lifetime {

@@ -15,15 +15,13 @@ const SESSION_COOKIE_NAME: &str = "access_token_cookie";
 const CSRF_COOKIE_NAME: &str = "csrf_access_token";
 /// LinOTP's refresh cookies, which its clients may hold. Cleared at logout.
 const LEGACY_NAMES: [&str; 2] = ["refresh_token_cookie", "csrf_refresh_token"];
-/// Lifetime of persistent cookies in seconds.
+/// Lifetime of the cookies in seconds.
 const MAX_AGE: u32 = 31_540_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CookieOptions {
     /// Whether the cookies have the `Secure` attribute.
     pub(crate) secure: bool,
-    /// Whether the cookies expire when the browser is closed.
-    pub session: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,10 +76,9 @@ pub(crate) fn read<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 impl CookieOptions {
     /// Formats a `Set-Cookie` value. `SameSite=Lax` allows cross-site links but not cross-site form posts.
     fn format(self, name: &str, value: &str, http_only: bool) -> String {
-        let age = if self.session { String::new() } else { format!(" Max-Age={MAX_AGE};") };
         let secure = if self.secure { " Secure;" } else { "" };
         let http_only = if http_only { " HttpOnly;" } else { "" };
-        format!("{name}={value};{age}{secure}{http_only} Path=/; SameSite=Lax")
+        format!("{name}={value}; Max-Age={MAX_AGE};{secure}{http_only} Path=/; SameSite=Lax")
     }
 
     /// Adds the legacy session cookie. Clients of `/admin/getsession` send its value back in later calls.
@@ -130,7 +127,7 @@ mod tests {
 
     #[test]
     fn only_the_session_cookie_is_http_only() {
-        let rules = CookieOptions { secure: true, session: false };
+        let rules = CookieOptions { secure: true };
         let reply = rules.set(reply::value(true), &names(true), "TOKEN", "CSRF");
         assert_eq!(
             set_cookie_headers(&reply),
@@ -141,13 +138,13 @@ mod tests {
                 "csrf_access_token_00c0ffee=CSRF; Max-Age=31540000; Secure; Path=/; SameSite=Lax",
             ]
         );
-        let rules = CookieOptions { secure: false, session: true };
+        let rules = CookieOptions { secure: false };
         let reply = rules.set(reply::value(true), &names(false), "TOKEN", "CSRF");
         assert_eq!(
             set_cookie_headers(&reply),
             [
-                "access_token_cookie_00c0ffee=TOKEN; HttpOnly; Path=/; SameSite=Lax",
-                "csrf_access_token_00c0ffee=CSRF; Path=/; SameSite=Lax"
+                "access_token_cookie_00c0ffee=TOKEN; Max-Age=31540000; HttpOnly; Path=/; SameSite=Lax",
+                "csrf_access_token_00c0ffee=CSRF; Max-Age=31540000; Path=/; SameSite=Lax"
             ]
         );
     }
