@@ -1,10 +1,8 @@
 //! `GET /metrics`: all metrics in the Prometheus text format.
 
+mod computed;
 mod doctor;
-mod external;
 mod redact;
-mod sinks;
-mod store;
 mod text;
 
 use http::header::HeaderValue;
@@ -34,10 +32,10 @@ pub(crate) async fn metrics(call: Call) -> Result<Reply, Failure> {
     if let Err(error) = TextEncoder::new().encode_utf8(&families, &mut text) {
         tracing::warn!(%error, "failed to encode metrics");
     }
-    store::write(&mut text, &call.shared.node);
+    computed::write_store(&mut text, &call.shared.node);
     let has_api_key = call.caller.administrator.is_some();
-    external::write(&mut text, &call, has_api_key);
-    sinks::write(&mut text, &call.shared.node, has_api_key).await;
+    computed::write_external(&mut text, &call, has_api_key);
+    computed::write_sinks(&mut text, &call.shared.node, has_api_key).await;
     if !has_api_key {
         text = redact::redact(&text, &call.shared.extension::<RandomRounding>());
     }

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use tessera_proto::{AuditGap, AuditVerification, HistoryCheck};
 
-use crate::backup::Download;
 use crate::client::Client;
+use crate::cluster::Download;
 use crate::error::ClientError;
 use crate::reply::Reply;
 use crate::transport::{Payload, Request, Retry};

@@ -33,7 +33,6 @@
 #![forbid(unsafe_code)]
 
 mod audit;
-mod backup;
 mod builder;
 mod client;
 mod cluster;
@@ -50,7 +49,6 @@ mod resolver;
 mod session;
 mod tls;
 mod token;
-mod token_change;
 mod token_import;
 mod token_list;
 mod token_lookup;
@@ -60,10 +58,9 @@ mod validate;
 pub mod wire;
 
 pub use audit::{AuditPage, AuditQuery, AuditRecord};
-pub use backup::Download;
 pub use builder::ClientBuilder;
 pub use client::{Client, Method};
-pub use cluster::NodeHealth;
+pub use cluster::{Download, NodeHealth};
 pub use error::ClientError;
 pub use impact::{DraftChange, PolicyChange};
 pub use policy::{ExplainedPolicy, Policy, PolicyAnswer, PolicyFilter, PolicyQuestion};
@@ -73,8 +70,10 @@ pub use resolver::{Resolver, ResolverCheck, ResolverDetail, ResolverReport, pass
 pub use session::Session;
 pub use tessera_proto::*;
 pub use tls::tls_config;
-pub use token::{InitRequest, InitResult, InviteRequest, LostDeviceOptions, LostToken, TokenSelector};
-pub use token_change::{ChangedTokens, TokenAction, UserChange};
+pub use token::{
+    ChangedTokens, InitRequest, InitResult, InviteRequest, LostDeviceOptions, LostToken, TokenAction,
+    TokenSelector, UserChange,
+};
 pub use token_import::{ImportLine, ImportRow, PreviewedToken, UnlistedRows};
 pub use token_list::{ShowRequest, TokenPage, TokenRow};
 pub use token_lookup::{DueOtp, OtpMoment, OtpOwner, TokenChallenge};

@@ -2,7 +2,6 @@
 
 pub mod drop_reason;
 mod login_stats;
-mod radius_drops;
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -15,8 +14,8 @@ use prometheus::{
 use tessera_node::Cause;
 use tessera_proto::named_enum;
 
+use self::drop_reason::DropTracker;
 use self::login_stats::LoginCountsSnapshots;
-use self::radius_drops::DropTracker;
 use crate::rate_limit::LimitKey;
 use crate::reply::ReplyOutcome;
 

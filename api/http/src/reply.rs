@@ -1,13 +1,11 @@
 //! Replies: LinOTP's JSON envelopes and other formats.
 
 mod api_error;
-mod batches;
 mod chunked;
 mod csv;
 mod html;
 mod json;
 mod lazy_list;
-mod ndjson;
 mod paged_list;
 mod problem;
 mod qr;
@@ -33,18 +31,16 @@ use tessera_core::decision::ErrorKind;
 use tessera_core::time::UnixMillis;
 
 pub use self::api_error::{ApiError, GENERIC_ERROR_CODE};
-pub use self::batches::{BatchSender, batches};
-pub use self::chunked::ChunkSender;
+pub use self::chunked::{BatchSender, ChunkSender, LineSender, batches};
 pub use self::csv::{escape_token_cell, quoted_cell, spreadsheet, token_table};
 pub(crate) use self::html::{allow_return_to_client, error_page, not_found};
 pub use self::html::{escape, plain_page, see_other, web_page};
 pub use self::json::to_single_line_json;
 pub use self::lazy_list::LazyList;
-pub use self::ndjson::LineSender;
 pub use self::paged_list::{Page, list_with_detail};
 pub use self::problem::Problem;
 pub(crate) use self::problem::accepts_problem;
-pub use self::qr::{QrFormat, image_tag, png_uri, qr_reply, svg_uri};
+pub use self::qr::{QrOptions, image_tag, png_uri, svg_uri};
 pub use self::unserved::Unserved;
 pub(crate) use self::unserved::is_pam_module;
 pub use self::warnings::Warnings;

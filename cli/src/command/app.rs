@@ -1,16 +1,22 @@
 //! `tessera app`: manage and test applications.
 
 mod change;
-mod key;
 mod show;
 
 use std::time::Duration;
 
-use clap::Subcommand;
-use tessera_client::{Client, ClientError, ListRadiusClients, RadiusTrial, TestApplication, TestLogin};
+use clap::{Args, Subcommand};
+use serde_json::json;
+use tessera_client::{
+    AddApplicationKey, Client, ClientError, ListRadiusClients, ListSigningKeys, RadiusTrial,
+    RevokeApplicationKey, RotateSigningKeys, Secret, SigningKey, TestApplication, TestLogin,
+};
 use tessera_core::record::{ApplicationKind, FirstFactor};
 
+use self::show::format_time;
 use super::{radius, side_request};
+use crate::command::prompt::Confirmation;
+use crate::command::radius::read_shared_secret;
 use crate::output::{self, Format};
 
 /// Together, these make the 30 seconds that a login without a password waits by default.
@@ -59,12 +65,12 @@ pub(crate) enum App {
     Test(TestApplication),
     /// Rotate the key of a PAM or API application, or an OpenID Connect client secret.
     #[command(subcommand)]
-    Key(key::Key),
+    Key(Key),
     /// List or rotate the keys that sign ID tokens.
     ///
     /// Keys are replaced automatically every 90 days. A new key is published a day before it signs, and an old one for
     /// 31 days afterwards. Rotating them requires the Owner role.
-    SigningKeys(key::SigningKeys),
+    SigningKeys(SigningKeys),
     /// Remove an application, with its keys and RADIUS clients.
     Remove(change::Remove),
 }
@@ -131,4 +137,104 @@ async fn test_push(client: &Client, mut request: TestApplication) -> Result<Radi
     "Access-Reject".clone_into(&mut result.reply);
     result.attributes.clear();
     Ok(result)
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Key {
+    /// Add a key and print it; it is shown only once.
+    ///
+    /// An application can have two keys. The old one works until you revoke it.
+    Add {
+        #[command(flatten)]
+        request: AddApplicationKey,
+        /// File containing the key; `-` reads it from standard input [default: generate one]
+        #[arg(long, value_name = "FILE")]
+        secret_file: Option<String>,
+    },
+    /// Revoke a key, so that logins with it are rejected.
+    Revoke {
+        #[command(flatten)]
+        request: RevokeApplicationKey,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+}
+
+impl Key {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        match self {
+            Self::Add { mut request, secret_file } => {
+                request.secret = secret_file.as_deref().map(read_shared_secret).transpose()?;
+                let (added, name) = (client.run(&request).await?, request.name);
+                let key = added.key.as_ref().map(Secret::expose);
+                let message = format!("key {} added to application {name}", added.id);
+                if key.is_some() && format == Format::Text {
+                    output::note(&format!("{message}; it is shown only once:"));
+                }
+                output::result(
+                    format,
+                    key.unwrap_or(&message),
+                    &json!({ "name": name, "id": added.id, "secret": key }),
+                )
+            }
+            Self::Revoke { request, confirmation } => {
+                let RevokeApplicationKey { name, id } = &request;
+                let key = id.as_ref().map_or_else(|| "the older key".to_owned(), |id| format!("key {id}"));
+                confirmation
+                    .confirm(&format!("Revoke {key} of {name}, and reject callers that still use it?"))?;
+                let id = client.run(&request).await?.id;
+                output::result(
+                    format,
+                    &format!("key {id} of application {name} revoked"),
+                    &json!({ "name": name, "id": id }),
+                )
+            }
+        }
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SigningKeys {
+    /// Publish new keys, unless some are already pending; they start to sign a day later
+    #[arg(long)]
+    rotate: bool,
+    #[command(flatten)]
+    rotation: RotateSigningKeys,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+impl SigningKeys {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        if self.rotation.now {
+            self.confirmation
+                .confirm("Withdraw all signing keys, and invalidate the ID tokens that they signed?")?;
+        }
+        let keys = if self.rotate {
+            client.run(&self.rotation).await?
+        } else {
+            client.run(&ListSigningKeys).await?
+        };
+        if format != Format::Text {
+            return output::json(&keys);
+        }
+        if keys.is_empty() {
+            output::note(
+                "no signing keys yet; they are created when an OpenID Connect client first needs them",
+            );
+            return Ok(());
+        }
+        let row = |key: SigningKey| {
+            let until = key.published_until.map_or_else(|| "-".to_owned(), format_time);
+            vec![key.id, key.algorithm, key.state, format_time(key.signs_from), until]
+        };
+        output::table(
+            &["ID", "ALGORITHM", "STATE", "SIGNS-FROM", "PUBLISHED-UNTIL"],
+            keys.into_iter().map(row),
+        );
+        if self.rotation.now {
+            output::note("applications trust the withdrawn keys until they reload the key set");
+        }
+        Ok(())
+    }
 }

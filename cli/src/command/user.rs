@@ -1,8 +1,6 @@
 //! `tessera user`: list, import and invite users, and end their sessions.
 
-mod block;
 mod invitations;
-mod show;
 mod status;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -43,7 +41,7 @@ pub(crate) enum User {
     )]
     List(List),
     /// Show a user's details and tokens.
-    Show(show::Show),
+    Show(status::Show),
     /// List users with their enrollment status.
     ///
     /// Unless they are blocked, a user with a usable token in this realm is enrolled. Otherwise the user is locked (a
@@ -354,9 +352,9 @@ impl User {
             Self::Groups(request) => return status::groups(&request, client, format).await,
             Self::Status(status) => return status.run(client, format).await,
             Self::Invitations(invitations) => return invitations.run(client, format).await,
-            Self::EndSessions(request) => return block::end_sessions(&request, client, format).await,
-            Self::Block(request) => return block::block(&request, client, format).await,
-            Self::Unblock(request) => return block::unblock(&request, client, format).await,
+            Self::EndSessions(request) => return status::end_sessions(&request, client, format).await,
+            Self::Block(request) => return status::block(&request, client, format).await,
+            Self::Unblock(request) => return status::unblock(&request, client, format).await,
             Self::Import(import) => return import.run(client, format).await,
         };
         let fields = [("username".to_owned(), list.name)].into_iter().chain(list.matching).collect();

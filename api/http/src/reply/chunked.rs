@@ -1,4 +1,5 @@
-//! Chunked replies that are generated while they are sent.
+//! Replies that are generated while they are sent: chunks from a blocking writer, the batches that feed such a writer,
+//! and progress as newline-delimited JSON.
 
 use std::io;
 use std::sync::Arc;
@@ -7,15 +8,16 @@ use std::time::Duration;
 
 use axum::body::Body;
 use bytes::Bytes;
-use futures::stream::poll_fn;
+use futures::stream::{StreamExt as _, poll_fn};
 use http::HeaderValue;
+use serde::Serialize;
 use tessera_node::telemetry::request_span;
-use tokio::sync::mpsc::{Receiver, Sender, channel};
+use tokio::sync::mpsc::{Receiver, Sender, UnboundedSender, channel, unbounded_channel};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 use tracing::Instrument as _;
 
-use super::Reply;
+use super::{Reply, json};
 
 const QUEUED_CHUNKS_MAX: usize = 2;
 /// The reply is aborted if the client reads nothing for this long.
@@ -123,6 +125,79 @@ impl io::Write for ChunkWriter {
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
+    }
+}
+
+/// The sending half. Waits until the writer has taken the previous batch.
+pub struct BatchSender<T>(Sender<Option<Vec<T>>>);
+
+/// A blocking iterator over the items. Ends with an error if the sender is dropped without calling `finish`.
+pub struct Batches<T> {
+    batches: Receiver<Option<Vec<T>>>,
+    next: std::vec::IntoIter<T>,
+    has_ended: bool,
+}
+
+pub fn batches<T>() -> (BatchSender<T>, Batches<T>) {
+    let (sender, batches) = channel(1);
+    (BatchSender(sender), Batches { batches, next: Vec::new().into_iter(), has_ended: false })
+}
+
+impl<T: Send> BatchSender<T> {
+    /// Returns false if the receiver was dropped.
+    pub async fn send(&self, items: Vec<T>) -> bool {
+        self.0.send(Some(items)).await.is_ok()
+    }
+
+    /// Signals the end of the items.
+    pub async fn finish(self) {
+        let _ = self.0.send(None).await;
+    }
+}
+
+impl<T> Iterator for Batches<T> {
+    type Item = io::Result<T>;
+
+    fn next(&mut self) -> Option<io::Result<T>> {
+        loop {
+            if let Some(item) = self.next.next() {
+                return Some(Ok(item));
+            }
+            if self.has_ended {
+                return None;
+            }
+            match self.batches.blocking_recv() {
+                Some(Some(items)) => self.next = items.into_iter(),
+                Some(None) => self.has_ended = true,
+                None => {
+                    self.has_ended = true;
+                    return Some(Err(io::Error::other("failed to produce the remaining items")));
+                }
+            }
+        }
+    }
+}
+
+/// The sending half of the line queue. The queue is unbounded, but it never holds more data than the sender already has
+/// in memory.
+#[derive(Debug)]
+pub struct LineSender(UnboundedSender<Bytes>);
+
+impl Reply {
+    /// Creates a reply that ends when its sender is dropped.
+    pub fn lines() -> (LineSender, Self) {
+        let (sender, mut lines) = unbounded_channel();
+        let body = Body::from_stream(poll_fn(move |cx| lines.poll_recv(cx)).map(io::Result::Ok));
+        (LineSender(sender), Self::streamed(HeaderValue::from_static("application/x-ndjson"), body))
+    }
+}
+
+impl LineSender {
+    /// Sends a line. Ignores a disconnected client so that the work continues.
+    pub fn send<T: Serialize>(&self, value: &T) {
+        let mut line = json::to_single_line_json(value);
+        line.push(b'\n');
+        let _ = self.0.send(line.into());
     }
 }
 

@@ -1,9 +1,14 @@
-//! `tessera user status` and `groups`: list users with their enrollment status, and directory groups.
+//! `tessera user status`, `groups`, `show`, `block`, `unblock` and `end-sessions`: the state of users, and their access.
 
 use clap::Args;
-use tessera_client::{Client, ListGroups, ListUserStatus, USER_STATUSES, UserStatusList, UserWithStatus};
+use serde_json::json;
+use tessera_client::{
+    BlockUser, Client, DiagnoseUser, EndSessions, ListGroups, ListUserStatus, TokenSelector, USER_STATUSES,
+    UnblockUser, UserBlock, UserQuery, UserRef, UserStatusList, UserWithStatus,
+};
 
 use crate::command::timestamp::format_seconds;
+use crate::command::{side_request, why};
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
@@ -92,4 +97,100 @@ pub(super) async fn groups(request: &ListGroups, client: &Client, format: Format
         );
     }
     Ok(())
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Show {
+    /// User's login, without a realm
+    login: String,
+    /// User's realm [default: the default realm]
+    #[arg(long)]
+    realm: Option<String>,
+}
+
+impl Show {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let Self { login, realm } = self;
+        let fields = vec![("username".to_owned(), login.clone())];
+        let users = client
+            .list_users(&UserQuery { realm: realm.clone(), fields, ..UserQuery::default() })
+            .await?
+            .users;
+        let exact = users.iter().find(|user| user.username == login);
+        let Some(user) =
+            exact.or_else(|| users.iter().find(|user| user.username.eq_ignore_ascii_case(&login)))
+        else {
+            anyhow::bail!("no resolver returned user {login}; check --realm, or run `tessera why {login}`");
+        };
+        let owner = UserRef { realm, ..UserRef::new(&user.username) };
+        let request = DiagnoseUser { user: owner.clone(), ..DiagnoseUser::default() };
+        let diagnosis =
+            side_request::or_warn("read the user's state", client.run(&request).await).unwrap_or_default();
+        let tokens = client.selected_tokens(&TokenSelector { serial: None, user: Some(owner) }).await?;
+        let mut fields = json!(user).as_object().cloned().unwrap_or_default();
+        fields.insert("tokens".to_owned(), tokens.into_iter().map(|token| token.serial).collect());
+        if format == Format::Json {
+            fields.extend(diagnosis.status.map(|status| ("status".to_owned(), status.into())));
+            fields.extend(diagnosis.person.map(|person| ("person".to_owned(), json!(person))));
+            return output::json(&fields);
+        }
+        let state =
+            why::status_lines(&diagnosis).into_iter().map(|(label, text)| vec![label.to_owned(), text]);
+        let rows = fields.into_iter().map(|(name, value)| vec![name, output::to_plain_text(&value)]);
+        output::table(&["FIELD", "VALUE"], rows.chain(state));
+        Ok(())
+    }
+}
+
+fn realms(result: &UserBlock) -> String {
+    [std::slice::from_ref(&result.realm), &result.also_realms].concat().join(", ")
+}
+
+pub(super) async fn block(request: &BlockUser, client: &Client, format: Format) -> anyhow::Result<()> {
+    let result = client.run(request).await?;
+    let UserBlock { user, changed, other_realms, .. } = &result;
+    let realm = realms(&result);
+    if !other_realms.is_empty() {
+        output::note(&format!("{user} can still log in to these realms: {}", other_realms.join(", ")));
+    }
+    let text = format!("{user} {} blocked in realm {realm}", if *changed { "is now" } else { "was already" });
+    output::result(format, &text, &serde_json::to_value(&result)?)
+}
+
+pub(super) async fn unblock(request: &UnblockUser, client: &Client, format: Format) -> anyhow::Result<()> {
+    let result = client.run(request).await?;
+    let UserBlock { user, changed, other_realms, resumed_tokens, suspended_tokens, .. } = &result;
+    let realm = realms(&result);
+    if !other_realms.is_empty() {
+        output::note(&format!("{user} is still blocked in these realms: {}", other_realms.join(", ")));
+    }
+    if !suspended_tokens.is_empty() {
+        output::note(&format!(
+            "these tokens stay suspended, because they may be an earlier user's or also work outside your realms; \
+             remove them, hand them over with `tessera token assign`, or confirm a rename with `--same-as`: {}",
+            suspended_tokens.join(", ")
+        ));
+    }
+    let text = match (changed, resumed_tokens.join(", ").as_str()) {
+        (false, _) => format!("{user} was not blocked in realm {realm}"),
+        (true, "") => format!("{user} is no longer blocked in realm {realm}"),
+        (true, tokens) => format!(
+            "{user} is not blocked in realm {realm}, and these tokens are no longer suspended: {tokens}"
+        ),
+    };
+    output::result(format, &text, &serde_json::to_value(&result)?)
+}
+
+pub(super) async fn end_sessions(
+    request: &EndSessions,
+    client: &Client,
+    format: Format,
+) -> anyhow::Result<()> {
+    let ended = client.run(request).await?;
+    let suffix = if ended.administrator { ", including admin sessions" } else { "" };
+    let text = format!(
+        "signed out {}{suffix}; portal and OpenID Connect sessions ended: {}",
+        request.user.login, ended.sessions
+    );
+    output::result(format, &text, &json!(ended))
 }
