@@ -17,7 +17,7 @@ use tracing::Instrument as _;
 /// The rows of a page, in order. A long page must be iterated on a blocking thread.
 pub(crate) struct TokenRows {
     pub(crate) should_stream: bool,
-    rows: Box<dyn Iterator<Item = io::Result<TokenRow>> + Send>,
+    pub(crate) rows: Box<dyn Iterator<Item = io::Result<TokenRow>> + Send>,
 }
 
 impl TokenRows {
@@ -26,15 +26,7 @@ impl TokenRows {
         self,
         convert: impl Fn(TokenRow) -> T + Send + 'static,
     ) -> LazyList<T> {
-        LazyList::new(self.map(move |row| row.map(&convert)))
-    }
-}
-
-impl Iterator for TokenRows {
-    type Item = io::Result<TokenRow>;
-
-    fn next(&mut self) -> Option<io::Result<TokenRow>> {
-        self.rows.next()
+        LazyList::new(self.rows.map(move |row| row.map(&convert)))
     }
 }
 

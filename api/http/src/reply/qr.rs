@@ -15,32 +15,6 @@ const MODULE_PIXELS: usize = 10;
 /// Quiet zone around the symbol, in modules.
 const QUIET_ZONE: usize = 4;
 
-/// The text is too long for a QR symbol.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the text is too long for a QR code")]
-pub(super) struct TooLong;
-
-/// The reply format selected by the `qr` parameter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum QrFormat {
-    /// A bare `<img>` element.
-    Image,
-    /// The PNG file.
-    Png,
-    /// A page with the image and the details as a list.
-    Page,
-}
-
-impl QrFormat {
-    pub fn parse(value: &str) -> Self {
-        match value {
-            "img" | "embed" => Self::Image,
-            "png" => Self::Png,
-            _ => Self::Page,
-        }
-    }
-}
-
 /// Renders one scan line at one bit per pixel, where 1 is white. `None` yields a line of the quiet zone.
 fn scan_line(modules: Option<&[Color]>, pixels: usize) -> Vec<u8> {
     let mut line = vec![0xff; pixels.div_ceil(8)];
@@ -57,9 +31,9 @@ fn scan_line(modules: Option<&[Color]>, pixels: usize) -> Vec<u8> {
     line
 }
 
-/// Encodes a PNG with error correction level M and the smallest version that fits.
-pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
-    let code = QrCode::with_error_correction_level(text, EcLevel::M).map_err(|_| TooLong)?;
+/// Encodes a PNG with error correction level M and the smallest version that fits. Returns `None` if none does.
+pub(crate) fn png(text: &str) -> Option<Vec<u8>> {
+    let code = QrCode::with_error_correction_level(text, EcLevel::M).ok()?;
     let width = code.width();
     let pixels = (width + 2 * QUIET_ZONE) * MODULE_PIXELS;
     let colors = code.into_colors();
@@ -69,7 +43,7 @@ pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
         data.extend(scan_line(Some(row), pixels).repeat(MODULE_PIXELS));
     }
     data.extend(blank);
-    let side = u32::try_from(pixels).map_err(|_| TooLong)?;
+    let side = u32::try_from(pixels).ok()?;
     let mut file = Vec::new();
     let mut encoder = png::Encoder::new(&mut file, side, side);
     encoder.set_color(png::ColorType::Grayscale);
@@ -78,15 +52,15 @@ pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
     // into zeros.
     encoder.set_filter(png::Filter::Up);
     encoder.set_compression(png::Compression::Fast);
-    let mut writer = encoder.write_header().map_err(|_| TooLong)?;
-    writer.write_image_data(&data).map_err(|_| TooLong)?;
-    writer.finish().map_err(|_| TooLong)?;
-    Ok(file)
+    let mut writer = encoder.write_header().ok()?;
+    writer.write_image_data(&data).ok()?;
+    writer.finish().ok()?;
+    Some(file)
 }
 
 /// Renders a QR code as SVG, with error correction level M and one SVG unit per QR module.
-fn svg(text: &str) -> Result<String, TooLong> {
-    let code = QrCode::with_error_correction_level(text, EcLevel::M).map_err(|_| TooLong)?;
+fn svg(text: &str) -> Option<String> {
+    let code = QrCode::with_error_correction_level(text, EcLevel::M).ok()?;
     let width = code.width();
     let side = width + 2 * QUIET_ZONE;
     let mut path = String::new();
@@ -101,7 +75,7 @@ fn svg(text: &str) -> Result<String, TooLong> {
             column += length;
         }
     }
-    Ok(format!(
+    Some(format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {side} {side}\" shape-rendering=\"crispEdges\">\
          <path fill=\"#fff\" d=\"M0 0h{side}v{side}H0z\"/><path d=\"{path}\"/></svg>"
     ))
@@ -109,7 +83,7 @@ fn svg(text: &str) -> Result<String, TooLong> {
 
 /// Returns an SVG data URI, or an empty string if the text is too long.
 pub fn svg_uri(text: &str) -> String {
-    let Ok(svg) = svg(text) else { return String::new() };
+    let Some(svg) = svg(text) else { return String::new() };
     let mut uri = String::from("data:image/svg+xml;base64,");
     BASE64.encode_append(svg.as_bytes(), &mut uri);
     uri
@@ -131,32 +105,37 @@ pub fn image_tag(text: &str, width: Option<u32>, alt: Option<&str>) -> String {
 
 /// Returns a PNG data URI, or `None` if the text is too long.
 pub fn png_uri(text: &str) -> Option<String> {
-    Some(format!("data:image/png;base64,{}", BASE64.encode(&png(text).ok()?)))
+    Some(format!("data:image/png;base64,{}", BASE64.encode(&png(text)?)))
 }
 
-/// Renders `text` as a QR code. The page format also lists `details`.
-pub fn qr_reply(
-    form: QrFormat,
-    text: &str,
-    width: Option<u32>,
-    alt: Option<&str>,
-    details: &[(String, String)],
-) -> Reply {
-    match form {
-        QrFormat::Png => match png(text) {
-            Ok(file) => Reply::new(HeaderValue::from_static("image/png"), Bytes::from(file)),
-            Err(TooLong) => Reply::html(""),
-        },
-        QrFormat::Image => Reply::html(image_tag(text, width, alt)),
-        QrFormat::Page => {
-            let mut page =
-                format!("<html><body><div>{}<ul id=\"challenge_data\">", image_tag(text, width, alt));
-            for (key, value) in details {
-                let (key, value) = (escape(key), escape(value));
-                let _ = write!(page, "<li> {key}: <span class=\"{key}\">{value}</span> </li>");
+/// The parameters that ask for a QR code instead of JSON.
+#[derive(Debug)]
+pub struct QrOptions {
+    /// `png` for the file, `img` or `embed` for a bare `<img>` element, and anything else for a page.
+    pub form: String,
+    pub width: Option<u32>,
+    pub alt: Option<String>,
+}
+
+impl QrOptions {
+    /// Renders `text` as a QR code. A page also lists `details`.
+    pub fn reply(&self, text: &str, default_alt: Option<&str>, details: &[(String, String)]) -> Reply {
+        let image = || image_tag(text, self.width, self.alt.as_deref().or(default_alt));
+        match self.form.as_str() {
+            "png" => match png(text) {
+                Some(file) => Reply::new(HeaderValue::from_static("image/png"), Bytes::from(file)),
+                None => Reply::html(""),
+            },
+            "img" | "embed" => Reply::html(image()),
+            _ => {
+                let mut page = format!("<html><body><div>{}<ul id=\"challenge_data\">", image());
+                for (key, value) in details {
+                    let (key, value) = (escape(key), escape(value));
+                    let _ = write!(page, "<li> {key}: <span class=\"{key}\">{value}</span> </li>");
+                }
+                page.push_str("</ul></div></body></html>");
+                Reply::html(page)
             }
-            page.push_str("</ul></div></body></html>");
-            Reply::html(page)
         }
     }
 }
@@ -216,7 +195,7 @@ mod tests {
 
     #[test]
     fn oversized_text_yields_no_image() {
-        assert_eq!(png(&"x".repeat(3000)), Err(TooLong));
+        assert_eq!(png(&"x".repeat(3000)), None);
         assert_eq!(image_tag(&"x".repeat(3000), None, None), "");
     }
 
@@ -232,13 +211,16 @@ mod tests {
     #[test]
     fn page_lists_the_details() {
         let details = [("serial".to_owned(), "<A1>".to_owned())];
-        let reply = qr_reply(QrFormat::parse("html"), "text", None, None, &details);
+        let render = |form: &str| {
+            QrOptions { form: form.to_owned(), width: None, alt: None }.reply("text", None, &details)
+        };
+        let reply = render("html");
         let body = std::str::from_utf8(&reply.body).unwrap();
         assert!(body.starts_with("<html><body><div><img id=\"challenge_qrcode\" src="));
         assert!(body.ends_with(
             "<ul id=\"challenge_data\"><li> serial: <span class=\"serial\">&lt;A1&gt;</span> </li></ul></div></body></html>"
         ));
-        assert_eq!(QrFormat::parse("embed"), QrFormat::Image);
-        assert_eq!(QrFormat::parse("png"), QrFormat::Png);
+        assert!(render("embed").body.starts_with(b"<img"));
+        assert!(render("png").body.starts_with(b"\x89PNG"));
     }
 }

@@ -1,6 +1,6 @@
 //! `/admin/init`, `verify` and `invite`: enrollment.
 
-use tessera_api_http::reply::{QR_WIDTH, QrFormat, image_tag, qr_reply, svg_uri};
+use tessera_api_http::reply::{QR_WIDTH, QrOptions, image_tag, svg_uri};
 use tessera_api_ops::enroll_params::{detail_pairs, read};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::enrollment::draft::EnrolledToken;
@@ -178,27 +178,18 @@ pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
 }
 
 /// Options for returning the reply as a QR code.
-pub(crate) struct ReplyFormat {
-    qr: Option<QrFormat>,
-    width: Option<u32>,
-    alt: Option<String>,
-}
+pub(crate) struct ReplyFormat(Option<QrOptions>);
 
 impl ReplyFormat {
     pub(crate) fn read(params: &Params) -> Result<Self, Refusal> {
         // Unlike in `/validate/check`, an empty `qr` parameter also requests a QR code.
-        Ok(Self {
-            qr: params.text("qr").map(QrFormat::parse),
-            width: params.number("width")?,
-            alt: params.get_owned("alt"),
-        })
+        let (width, alt) = (params.number("width")?, params.get_owned("alt"));
+        Ok(Self(params.text("qr").map(|form| QrOptions { form: form.to_owned(), width, alt })))
     }
 
     pub(crate) fn reply(&self, enrolled: &EnrolledToken) -> Reply {
-        match (self.qr, qr_url(enrolled)) {
-            (Some(form), Some(url)) => {
-                qr_reply(form, url.expose(), self.width, self.alt.as_deref(), &detail_pairs(enrolled))
-            }
+        match (&self.0, qr_url(enrolled)) {
+            (Some(qr), Some(url)) => qr.reply(url.expose(), None, &detail_pairs(enrolled)),
             _ => enrollment_json(enrolled),
         }
     }

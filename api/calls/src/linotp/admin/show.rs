@@ -129,9 +129,8 @@ fn json_reply(page: TokenPage<TokenRows>, structured: bool, has_state: bool) -> 
 }
 
 fn csv_reply(page: TokenPage<TokenRows>) -> Reply {
-    let should_stream = page.rows.should_stream;
-    let rows = page.rows.map(|row| Ok::<_, io::Error>(text_fields(row?)));
-    token_table(should_stream, rows)
+    let TokenRows { should_stream, rows } = page.rows;
+    token_table(should_stream, rows.map(|row| Ok::<_, io::Error>(text_fields(row?))))
 }
 
 /// Builds a token's JSON fields. The lock expiry appears only for locked tokens, and never in CSV, where scripts rely

@@ -10,7 +10,7 @@ use tessera_core::decide::login::yubikey::CheckYubikey;
 use super::detail::{fields, merge_fields};
 use super::detail_schema::DetailSchema;
 use super::passkey;
-use super::response::{QrOptions, login_failed, prompt, render, render_as};
+use super::response::{login_failed, prompt, qr_options, render, render_as};
 use super::steps::{self, CALLING_STATION_ID, hide_refusal, source};
 use crate::prelude::*;
 
@@ -92,7 +92,7 @@ pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
         return Box::pin(passkey::check(&call)).await;
     }
     let request = read(&mut call);
-    let qr = QrOptions::read(&call.params);
+    let qr = qr_options(&call.params);
     match steps::run(&call, request, identity).await {
         Ok(verdict) => Ok(render(&verdict, qr.as_ref())),
         Err(failure) => hide_refusal(failure, login_failed),
@@ -153,7 +153,7 @@ pub(crate) const CHECK_S: Doc = Doc::new(
 
 pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
     let request = CheckSerial(read_all(&mut call));
-    let qr = QrOptions::read(&call.params);
+    let qr = qr_options(&call.params);
     match steps::run(&call, request, CheckSerial).await {
         Ok(verdict) => Ok(render(&verdict, qr.as_ref())),
         Err(failure) => hide_refusal(failure, status_false_reply),

@@ -6,7 +6,7 @@ use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerd
 use super::check::options;
 use super::detail::{Member, fields, merge_fields, verdict_fields};
 use super::detail_schema::DetailSchema;
-use super::response::{QrOptions, login_failed, render};
+use super::response::{login_failed, qr_options, render};
 use super::steps::{CALLING_STATION_ID, hide_refusal, source};
 use crate::prelude::*;
 
@@ -53,7 +53,7 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
         idempotency_key: call.idempotency_key.clone(),
     };
     let transaction = request.transaction_id.clone().unwrap_or_default();
-    let qr = QrOptions::read(&call.params);
+    let qr = qr_options(&call.params);
     match call.run(request).await {
         Ok(TransactionVerdict::Unknown(policy_detail)) => {
             Ok(unknown_transaction(&transaction, policy_detail.as_ref()))

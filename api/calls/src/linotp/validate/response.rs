@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tessera_api_http::reply::{QR_WIDTH, QrFormat, image_tag, qr_reply};
+use tessera_api_http::reply::{QR_WIDTH, QrOptions, image_tag};
 use tessera_core::decide::challenge::{ChallengeReply, ChallengedToken};
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::validate::Verdict;
@@ -94,55 +94,40 @@ pub(super) fn prompt(challenge: &ChallengeReply) -> (&str, &str) {
     }
 }
 
-/// Options for returning a challenge as a QR code.
-pub(super) struct QrOptions {
-    form: QrFormat,
-    width: Option<u32>,
-    alt: Option<String>,
+/// Reads the options for returning a challenge as a QR code. An empty `qr` counts as absent.
+pub(super) fn qr_options(params: &Params) -> Option<QrOptions> {
+    let form = params.non_empty("qr")?.to_owned();
+    Some(QrOptions { form, width: params.number("width").unwrap_or(None), alt: params.get_owned("alt") })
 }
 
-impl QrOptions {
-    /// Reads `qr`, `width` and `alt`; an empty `qr` counts as absent.
-    pub(super) fn read(params: &Params) -> Option<Self> {
-        let form = QrFormat::parse(params.non_empty("qr")?);
-        Some(Self { form, width: params.number("width").unwrap_or(None), alt: params.get_owned("alt") })
-    }
+fn remote_qr_reply(qr: &QrOptions, verdict: &Verdict) -> Option<Reply> {
+    let (transaction, message) = verdict.remote_challenge().filter(|(_, message)| !message.is_empty())?;
+    let details = [("transactionid".to_owned(), transaction), ("message".to_owned(), message.clone())];
+    Some(qr.reply(&message, Some(&message), &details))
+}
 
-    fn remote_reply(&self, verdict: &Verdict) -> Option<Reply> {
-        let (transaction, message) = verdict.remote_challenge().filter(|(_, message)| !message.is_empty())?;
-        let details = [("transactionid".to_owned(), transaction), ("message".to_owned(), message.clone())];
-        Some(qr_reply(self.form, &message, self.width, self.alt.as_deref().or(Some(&message)), &details))
+fn challenge_qr_reply(qr: &QrOptions, challenge: &ChallengeReply) -> Option<Reply> {
+    let (transaction, message) = prompt(challenge);
+    if message.is_empty() {
+        return None;
     }
-
-    fn reply(&self, challenge: &ChallengeReply) -> Option<Reply> {
-        let (transaction, message) = prompt(challenge);
-        if message.is_empty() {
-            return None;
-        }
-        let mut details = vec![
-            ("transactionid".to_owned(), transaction.to_owned()),
-            ("message".to_owned(), message.to_owned()),
-        ];
-        if let ChallengeReply::One(token) = challenge {
-            details.push(("linotp_tokenserial".to_owned(), token.serial.to_string()));
-            details.push(("linotp_tokentype".to_owned(), token.token_type.to_owned()));
-            details.push(("linotp_tokendescription".to_owned(), token.description.clone()));
-            details.extend(token.attributes.iter().map(|(name, attribute)| match attribute {
-                Attribute::Seed(url) => (name.clone(), url.expose().to_owned()),
-                Attribute::Text(text) | Attribute::Code(text) | Attribute::Json(text) => {
-                    (name.clone(), text.clone())
-                }
-            }));
-        }
-        let alt = self.alt.as_deref().or(Some(message));
-        Some(qr_reply(
-            self.form,
-            challenge.tokens().iter().find_map(ChallengedToken::enrollment_url).unwrap_or(message),
-            self.width,
-            alt,
-            &details,
-        ))
+    let mut details = vec![
+        ("transactionid".to_owned(), transaction.to_owned()),
+        ("message".to_owned(), message.to_owned()),
+    ];
+    if let ChallengeReply::One(token) = challenge {
+        details.push(("linotp_tokenserial".to_owned(), token.serial.to_string()));
+        details.push(("linotp_tokentype".to_owned(), token.token_type.to_owned()));
+        details.push(("linotp_tokendescription".to_owned(), token.description.clone()));
+        details.extend(token.attributes.iter().map(|(name, attribute)| match attribute {
+            Attribute::Seed(url) => (name.clone(), url.expose().to_owned()),
+            Attribute::Text(text) | Attribute::Code(text) | Attribute::Json(text) => {
+                (name.clone(), text.clone())
+            }
+        }));
     }
+    let text = challenge.tokens().iter().find_map(ChallengedToken::enrollment_url).unwrap_or(message);
+    Some(qr.reply(text, Some(message), &details))
 }
 
 /// Builds the reply to a failed login. The reply does not reveal why the login failed.
@@ -164,12 +149,12 @@ pub(super) fn render_as<V: Serialize>(value: &V, verdict: &Verdict) -> Reply {
 
 /// Renders the reply if it has a `detail`.
 fn render_with_detail<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrOptions>) -> Option<Reply> {
-    if let Some(reply) = qr.and_then(|qr| qr.remote_reply(verdict)) {
+    if let Some(reply) = qr.and_then(|qr| remote_qr_reply(qr, verdict)) {
         return Some(reply);
     }
     if let Some(challenge) = &verdict.challenge {
         return Some(
-            qr.and_then(|qr| qr.reply(challenge))
+            qr.and_then(|qr| challenge_qr_reply(qr, challenge))
                 .unwrap_or_else(|| render_challenge(value, challenge, verdict)),
         );
     }
@@ -311,8 +296,8 @@ mod tests {
     #[test]
     fn qr_reply_requires_qr_parameter_and_challenge() {
         let params = |query: &str| decode(Some(query), BodyKind::None, b"").unwrap();
-        assert!(QrOptions::read(&params("qr=")).is_none());
-        let options = QrOptions::read(&params("qr=img&width=99")).unwrap();
+        assert!(qr_options(&params("qr=")).is_none());
+        let options = qr_options(&params("qr=img&width=99")).unwrap();
         let plain = render(&Verdict::default(), Some(&options));
         assert!(plain.body.starts_with(b"{"));
         let challenge = Some(ChallengeReply::One(token("HA", "1")));
