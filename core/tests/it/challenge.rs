@@ -146,7 +146,7 @@ fn tokens_of_a_transaction_are_checked_together() {
     assert_eq!(state.usage("B").fail_count, 0);
     assert_eq!(summary(&check_t(&mut state, &root, OTPS[1])), Some((false, "A", 1)), "closed");
     assert_eq!(check_t(&mut state, "12345678901234", OTPS[1]), TransactionVerdict::Unknown(None));
-    let no_pass = CheckTransaction { transaction_id: Some(root), ..CheckTransaction::default() };
+    let no_pass = CheckTransaction(Check { transaction_id: Some(root), ..Check::default() });
     assert_eq!(state.run(&no_pass), Err(Refusal::MissingParameter("pass")));
 }
 
@@ -154,11 +154,13 @@ fn tokens_of_a_transaction_are_checked_together() {
 fn type_filter_excludes_other_challenges() {
     let mut state = state(false);
     let transaction = single_transaction_id(trigger_challenge(&mut state));
-    let request =
-        CheckTransaction { token_type: some_string("ocra2"), ..transaction_request(&transaction, OTPS[0]) };
+    let request = CheckTransaction(Check {
+        token_type: some_string("ocra2"),
+        ..transaction_request(&transaction, OTPS[0]).0
+    });
     assert_eq!(state.run(&request), Ok(TransactionVerdict::OtherType(None)));
     assert_eq!(state.usage("A").fail_count, 0);
-    let matching = CheckTransaction { token_type: Some("HMAC".to_owned()), ..request };
+    let matching = CheckTransaction(Check { token_type: Some("HMAC".to_owned()), ..request.0 });
     assert_eq!(summary(&state.run(&matching).unwrap()), Some((true, "A", 0)));
 }
 
@@ -281,7 +283,7 @@ fn yubikey_otp_identifies_its_token() {
         Init { token_type: Some("yubikey".to_owned()), ..init("UBAM01382015_1", key, "pin", "alice") };
     let mut state = state_with_token(&request);
     let mut check = |pass: &str| {
-        let request = CheckYubikey { pass: Some(SecretText::from(pass)), ..CheckYubikey::default() };
+        let request = CheckYubikey(Check { pass: Some(SecretText::from(pass)), ..Check::default() });
         let verdict = state.run(&request).unwrap();
         (verdict.accepted, verdict.owner)
     };

@@ -123,11 +123,7 @@ pub(crate) fn set_info(state: &mut TestState, serial: &str, key: &str, value: In
 }
 
 pub(crate) fn transaction_request(id: &str, pass: &str) -> CheckTransaction {
-    CheckTransaction {
-        transaction_id: some_string(id),
-        pass: Some(pass.into()),
-        ..CheckTransaction::default()
-    }
+    CheckTransaction(Check { transaction_id: some_string(id), pass: Some(pass.into()), ..Check::default() })
 }
 
 /// Returns true if `pass` is accepted as the answer to a transaction.

@@ -11,7 +11,6 @@ use crate::decide::person::account_status;
 use crate::decide::protection;
 use crate::decide::rights::token_selection::audit_realms;
 use crate::decision::{Refusal, Stop, required};
-use std::collections::BTreeMap;
 
 use super::attempt::{LoginInput, append_audit_detail, check_login_if_decodable};
 use super::authorize::{LoginUser, implied_user};
@@ -26,7 +25,7 @@ use super::polled_push;
 use super::validate::filter_by_type;
 use super::verdict::{LoginDetail, Verdict};
 use crate::context::{Context, Request};
-use crate::decide::auth_context::{AuthContext, LoginSource};
+use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
@@ -39,22 +38,10 @@ use crate::secret::SecretText;
 use crate::user::{RealmName, Serial, TransactionId};
 
 /// `validate/check_t`: verifies the answer to a challenge.
-#[derive(Clone, Debug, Default)]
-pub struct CheckTransaction {
-    /// The `transactionid` or `state` parameter.
-    pub transaction_id: Option<String>,
-    /// The response to the challenge.
-    pub pass: Option<SecretText>,
-    /// Restricts the check to this token type (case-insensitive).
-    pub token_type: Option<String>,
-    /// Whether to report the PIN and OTP lengths.
-    pub auth_info: bool,
-    /// All remaining parameters, which are passed to the token type.
-    pub options: BTreeMap<String, String>,
-    pub source: LoginSource,
-    /// See [`Check::idempotency_key`].
-    pub idempotency_key: Option<String>,
-}
+///
+/// The request names no user or serial.
+#[derive(Clone, Debug)]
+pub struct CheckTransaction(pub Check);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TransactionVerdict {
@@ -75,27 +62,16 @@ impl Request for CheckTransaction {
     type Reply = TransactionVerdict;
 
     fn queue_key(&self) -> Option<String> {
-        let root = self.transaction_id.as_deref().unwrap_or_default().split('.').next().unwrap_or_default();
+        let root = self.0.transaction_id.as_deref().unwrap_or_default().split('.').next().unwrap_or_default();
         Some(format!("t\0{root}"))
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<TransactionVerdict, Stop> {
-        let requested = required(self.transaction_id.as_deref(), "transactionid")?;
-        let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
-        let Self { transaction_id, pass, token_type, auth_info, options, source, idempotency_key } =
-            self.clone();
-        let check = Check {
-            transaction_id,
-            pass,
-            token_type,
-            auth_info,
-            options,
-            source,
-            idempotency_key,
-            ..Check::default()
-        };
+        let Self(check) = self;
+        let requested = required(check.transaction_id.as_deref(), "transactionid")?;
+        let submitted = check.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
         let (mut unanswerable, mut last) = (None, None);
-        let outcome = check.to_login(Retry::with_names(&check, "check_t")).run(
+        let outcome = check.to_login(Retry::with_names(check, "check_t")).run(
             cx,
             |cx| {
                 let found = self.find(cx, requested)?.map_err(|verdict| unanswerable = Some(verdict)).ok();
@@ -103,12 +79,12 @@ impl Request for CheckTransaction {
                 Ok(found)
             },
             |cx, auth, _, serials| match (auth.user, serials.last()) {
-                (Some(opener), _) => forward_relay::forward_and_learn(cx, opener, &check),
+                (Some(opener), _) => forward_relay::forward_and_learn(cx, opener, check),
                 (None, Some(last)) => {
                     let login = LoginInput {
-                        auth_info: self.auth_info,
+                        auth_info: check.auth_info,
                         transaction: Some(requested),
-                        options: &self.options,
+                        options: &check.options,
                         responder: Responder::ClientOrApp,
                         ..LoginInput::new(auth, submitted)
                     };
@@ -142,7 +118,7 @@ impl CheckTransaction {
         cx: &mut Context<'_>,
         requested: &str,
     ) -> Result<Result<(Claim, Vec<Serial>), TransactionVerdict>, Stop> {
-        let auth = AuthContext::new(cx, &self.source, None);
+        let auth = AuthContext::new(cx, &self.0.source, None);
         let challenged = challenged_serials(cx, auth, requested);
         if challenged.is_empty()
             && let Some(user) = forward_relay::find_user(cx, requested, auth.entry)?
@@ -150,7 +126,7 @@ impl CheckTransaction {
             return Ok(Ok((forward_relay::claim(cx, &user), Vec::new())));
         }
         let mut serials = challenged.clone();
-        filter_by_type(cx, &mut serials, self.token_type.as_deref());
+        filter_by_type(cx, &mut serials, self.0.token_type.as_deref());
         let anonymous = LoginUser::anonymous(cx);
         let Some(last) = serials.last().cloned() else {
             let verdict = if challenged.is_empty() {

@@ -1,7 +1,5 @@
 //! Logins that find the token by the prefix of its OTP.
 
-use std::collections::BTreeMap;
-
 use super::attempt::{LoginInput, check_login_if_decodable};
 use super::authorize::LoginUser;
 use super::check_request::Check;
@@ -25,15 +23,8 @@ use crate::user::Serial;
 use crate::user::user_input::strip_whitespace;
 
 /// `validate/check_yubikey`: verifies a Yubikey OTP, whose prefix identifies the token.
-#[derive(Clone, Debug, Default)]
-pub struct CheckYubikey {
-    /// The submitted PIN and OTP.
-    pub pass: Option<SecretText>,
-    /// All remaining parameters, which are passed to the token type.
-    pub options: BTreeMap<String, String>,
-    /// See [`Check::idempotency_key`].
-    pub idempotency_key: Option<String>,
-}
+#[derive(Clone, Debug)]
+pub struct CheckYubikey(pub Check);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct YubikeyVerdict {
@@ -47,10 +38,9 @@ impl Request for CheckYubikey {
     type Reply = YubikeyVerdict;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<YubikeyVerdict, Stop> {
-        let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
-        let Self { pass, options, idempotency_key } = self.clone();
-        let check = Check { pass, options, idempotency_key, ..Check::default() };
-        let outcome = check.to_login(Retry::with_names(&check, "check_yubikey")).run(
+        let Self(check) = self;
+        let submitted = check.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
+        let outcome = check.to_login(Retry::with_names(check, "check_yubikey")).run(
             cx,
             |cx| {
                 let mut serials = find_slots(cx, submitted)?;
@@ -64,10 +54,10 @@ impl Request for CheckYubikey {
                 if serials.is_empty() {
                     return Ok(Verdict::rejected(cx, FailureReason::NoMatchingToken));
                 }
-                if let Some(verdict) = forward_for_owner(cx, &check, &serials)? {
+                if let Some(verdict) = forward_for_owner(cx, check, &serials)? {
                     return Ok(verdict);
                 }
-                let login = LoginInput { options: &self.options, ..LoginInput::new(auth, submitted) };
+                let login = LoginInput { options: &check.options, ..LoginInput::new(auth, submitted) };
                 check_login_if_decodable(cx, login, &serials)
             },
         )?;

@@ -2,6 +2,7 @@
 
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::transaction::TransactionVerdict;
+use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::login::yubikey::CheckYubikey;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
@@ -147,7 +148,7 @@ cases! {
         site.policy(authorization_policy("detail_on_success").user("hans")).policy(authorization_policy("detail_on_fail").name("F"));
         // See `types/yubikey.rs` for the source of this OTP.
         let pass = Some(SecretText::from("1234ecebeeejedecebegfcniufvgvjturjgvinhebbbertjnihit"));
-        let check = CheckYubikey { pass, ..CheckYubikey::default() };
+        let check = CheckYubikey(Check { pass, ..Check::default() });
         let verdict = site.state.run(&check).unwrap();
         let Some(LoginDetail::Success(detail)) = verdict.detail else { panic!("{verdict:?}") };
         assert_eq!(detail.serial.as_deref(), Some("UBAM01382015"));

@@ -241,8 +241,12 @@ pub(crate) const CHECK_YUBIKEY: Doc =
 
 pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");
-    let request =
-        CheckYubikey { pass, options: options(&call), idempotency_key: call.idempotency_key.clone() };
+    let request = CheckYubikey(Check {
+        pass,
+        options: options(&call),
+        idempotency_key: call.idempotency_key.clone(),
+        ..Check::default()
+    });
     match call.run(request).await {
         Ok(verdict) => {
             let owner = verdict.owner.as_ref();

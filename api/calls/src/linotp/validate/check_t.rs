@@ -2,6 +2,7 @@
 
 use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
+use tessera_core::decide::login::validate::Check;
 
 use super::check::options;
 use super::detail::{Member, fields, merge_fields, verdict_fields};
@@ -43,7 +44,7 @@ pub(crate) const CHECK_T: Doc = Doc::new(
 pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");
     let params = &call.params;
-    let request = CheckTransaction {
+    let request = CheckTransaction(Check {
         transaction_id: params.transaction().map(str::to_owned),
         pass,
         token_type: params.get_owned("token_type"),
@@ -51,8 +52,9 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
         options: options(&call),
         source: source(&call),
         idempotency_key: call.idempotency_key.clone(),
-    };
-    let transaction = request.transaction_id.clone().unwrap_or_default();
+        ..Check::default()
+    });
+    let transaction = request.0.transaction_id.clone().unwrap_or_default();
     let qr = qr_options(&call.params);
     match call.run(request).await {
         Ok(TransactionVerdict::Unknown(policy_detail)) => {

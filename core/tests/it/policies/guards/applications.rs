@@ -10,6 +10,7 @@ use tessera_core::context::Request;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey};
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
+use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::login::validate::CheckSerial;
 use tessera_core::decide::login::yubikey::CheckYubikey;
 use tessera_core::decide::rights::token_selection::Selection;
@@ -443,7 +444,7 @@ fn yubikey_of_an_outsider_keeps_its_otp() {
     let seed = SeedSource { provided: Some("9163508031b20d2fbb1868954e041729".into()), generate: false };
     site.init(&Init { seed, ..init_request_with_type("yubikey", "UBAM01382015", PIN, "hans") }).unwrap();
     let pass = Some("pw-hansecebeeejedecebegfcniufvgvjturjgvinhebbbertjnihit".into());
-    let check = CheckYubikey { pass, ..CheckYubikey::default() };
+    let check = CheckYubikey(Check { pass, ..Check::default() });
     for (groups, is_accepted) in [(vec![group("vpn")], false), (vec![], true)] {
         application(&mut site, "vpn", |vpn| vpn.groups = groups);
         assert_eq!(site.state.run(&check).unwrap().accepted, is_accepted);

@@ -1,6 +1,7 @@
 //! Every entry point checks the owner, the realm and the address.
 
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
+use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::login::validate::CheckSerial;
 
 use super::*;
@@ -58,11 +59,8 @@ fn naming_only_the_transaction_does_not_evade_a_token_restriction() {
             pass: Some(PIN.into()),
             ..CheckStatus::default()
         };
-        let answer = CheckTransaction {
-            transaction_id,
-            pass: Some(HOTP_CODES[0].into()),
-            ..CheckTransaction::default()
-        };
+        let answer =
+            CheckTransaction(Check { transaction_id, pass: Some(HOTP_CODES[0].into()), ..Check::default() });
         let Ok(TransactionVerdict::Checked { verdict, .. }) = site.state.run(&answer) else {
             panic!("not checked")
         };

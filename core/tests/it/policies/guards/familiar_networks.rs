@@ -2,6 +2,7 @@
 
 use tessera_core::decide::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
 use tessera_core::decide::login::transaction::CheckTransaction;
+use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::tokens::lifecycle::{Remove, Reset};
@@ -117,11 +118,11 @@ fn answers_to_a_challenge_share_the_limit() {
     site.policy(policy_with_action("challenge_response=*"));
     let id = site.with_client(ATTACKER).challenge(&request("hans", PIN));
     for otp in ["000000"; 10].into_iter().chain([HOTP_CODES[1]]) {
-        let answer = CheckTransaction {
+        let answer = CheckTransaction(Check {
             transaction_id: Some(id.clone()),
             pass: Some(otp.into()),
-            ..CheckTransaction::default()
-        };
+            ..Check::default()
+        });
         site.state.run(&answer).unwrap();
         assert!(!site.state.last_audit().success);
     }

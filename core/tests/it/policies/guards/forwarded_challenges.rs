@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 use tessera_core::decide::login::privacyidea::{PollTransaction, TriggerChallenge};
 use tessera_core::decide::login::transaction::{CheckStatus, CheckTransaction, TransactionVerdict};
+use tessera_core::decide::login::validate::Check;
 use tessera_core::decision::facts::{Answer, ForwardedLogin, Question, RemoteReply};
 use tessera_core::decision::upstream_request::{Endpoint, PluginRequest};
 
@@ -152,11 +153,11 @@ fn browser_polls_the_server_that_the_logins_client_selected() {
 
 #[test]
 fn check_t_answers_for_the_user_who_opened_the_challenge_at_validate() {
-    let check = CheckTransaction {
+    let check = CheckTransaction(Check {
         transaction_id: Some(format!("{ID}.01")),
         pass: Some("1".into()),
-        ..CheckTransaction::default()
-    };
+        ..Check::default()
+    });
     let (mut site, check_t) = (forwarding_site(), |site: &mut Site| site.state.run(&check).unwrap());
     open_challenge(&mut site, EntryPoint::Radius, &request("hans", PIN));
     assert!(!is_forwarded(&mut site, check_t));

@@ -2,6 +2,7 @@
 
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerdict};
+use tessera_core::decide::login::validate::Check;
 use tessera_core::decide::login::validate::CheckSaml;
 
 use super::*;
@@ -60,8 +61,8 @@ fn an_answered_challenge_can_be_retried_but_not_replayed() {
     site.policy(policy_with_action("challenge_response=hmac"));
     let transaction_id = Some(transaction(&site.state.run(&request("hans", PIN)).unwrap()));
     let replay =
-        CheckTransaction { transaction_id, pass: Some(HOTP_CODES[0].into()), ..CheckTransaction::default() };
-    let answer = CheckTransaction { idempotency_key: Some("a".to_owned()), ..replay.clone() };
+        CheckTransaction(Check { transaction_id, pass: Some(HOTP_CODES[0].into()), ..Check::default() });
+    let answer = CheckTransaction(Check { idempotency_key: Some("a".to_owned()), ..replay.0.clone() });
     let first = site.state.run(&answer).unwrap();
     assert!(matches!(&first, TransactionVerdict::Checked { verdict, .. } if verdict.accepted()));
     assert_eq!(site.state.run(&answer).unwrap(), first);
