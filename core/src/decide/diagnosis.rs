@@ -218,8 +218,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         let has_pin = has_pin(cx, &serial, &token)?;
         found.invitation = Some(OpenInvitation { token_type: token.token_type, expires_at, has_pin });
     }
-    let password = password::inspect(cx, user, report)?;
-    (found.password_problem, found.hash_problem) = (password.problem, password.hash_problem);
+    let of_password = password::inspect(cx, user, report, &mut found)?;
     found.uses_token_pin = find_pin_mode(cx, user)? == OtpPinMode::TokenPin;
     let enrollment = Enrollment::load(cx, user)?;
     found.has_former_factor = enrollment.has_former_factor;
@@ -231,7 +230,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         None if is_forwarding_blocked(cx, user)? => DiagnosisReason::Disabled,
         None => DiagnosisReason::NoToken,
     };
-    found.reason = name_outcome(report, of_tokens, password.overriding_reason);
+    found.reason = name_outcome(report, of_tokens, of_password);
     Ok(found)
 }
 

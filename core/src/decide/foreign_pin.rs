@@ -47,23 +47,13 @@ pub(crate) fn verify(
     Ok(verdict)
 }
 
-/// The PINs that have matched a foreign hash during one request.
-#[derive(Debug, Default)]
-pub(crate) struct VerifiedPins(Vec<(Serial, SecretText)>);
-
-impl VerifiedPins {
-    pub(crate) fn add(&mut self, serial: &Serial, pin: &str) {
-        self.0.push((serial.clone(), pin.into()));
+/// Replaces the foreign hashes that these PINs have matched with Tessera's own.
+pub(crate) fn replace_hashes(cx: &mut Context<'_>, pins: Vec<(Serial, SecretText)>) -> Result<(), SealError> {
+    for (serial, pin) in pins {
+        let Some(token) = cx.view.token(&serial) else { continue };
+        let Pin::Foreign(foreign) = &token.pin else { continue };
+        let pin = Pin::Hashed(cx.facts.keyring.hash_pin(pin.expose(), foreign.salt)?);
+        cx.view.put_token(&serial, TokenV1 { pin, ..TokenV1::clone(&token) });
     }
-
-    /// Replaces the foreign hashes with Tessera's own.
-    pub(crate) fn replace_hashes(self, cx: &mut Context<'_>) -> Result<(), SealError> {
-        for (serial, pin) in self.0 {
-            let Some(token) = cx.view.token(&serial) else { continue };
-            let Pin::Foreign(foreign) = &token.pin else { continue };
-            let pin = Pin::Hashed(cx.facts.keyring.hash_pin(pin.expose(), foreign.salt)?);
-            cx.view.put_token(&serial, TokenV1 { pin, ..TokenV1::clone(&token) });
-        }
-        Ok(())
-    }
+    Ok(())
 }

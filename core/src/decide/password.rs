@@ -57,16 +57,6 @@ impl PasswordResult {
     }
 }
 
-/// Input that may be just the user's password.
-#[derive(Clone, Copy)]
-pub(crate) struct AmbiguousInput<'a> {
-    pub(crate) text: &'a str,
-    /// The formats of the OTPs that the user might have entered together with the password.
-    pub(crate) formats: &'a [OtpFormat],
-    /// Whether the input is probably the answer to a challenge.
-    pub(crate) is_challenge_response: bool,
-}
-
 /// Asks whether a password is correct. The cause of an outage goes to the audit row.
 pub(crate) fn check(cx: &mut Context<'_>, question: Question) -> Result<PasswordResult, Stop> {
     Ok(match cx.ask(question)?.verdict()? {
@@ -110,23 +100,26 @@ pub(crate) fn verify(cx: &mut Context<'_>, user: &KnownUser, password: &str) -> 
 /// In that case, only the part without the OTP is checked. If a password merely looks as if it contained an OTP, the
 /// user has to submit it again. The entire input is then checked, because the shorter part is already known to be
 /// wrong.
+///
+/// `formats` are those of the OTPs that the user might have entered together with the password.
 pub(crate) fn verify_whole_input(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    input: AmbiguousInput<'_>,
+    text: &str,
+    formats: &[OtpFormat],
+    is_challenge_response: bool,
 ) -> Result<PasswordResult, Stop> {
-    let text = input.text;
     let hints = load_hints(cx, user);
     let is_known = hints.as_ref().map_or(Ok(false), |hints| hints.is_accepted(text))?;
     if is_known || cx.is_dry_run() || !resolver_may_lock_accounts(cx, &user.owner) {
         return verify(cx, user, text);
     }
-    if input.is_challenge_response {
+    if is_challenge_response {
         return Ok(PasswordResult::NotAccepted);
     }
     let Some(mut hints) = hints else { return verify(cx, user, text) };
     let password_first = cx.view.configuration().settings.prepends_pin();
-    let by_format = split_by_format(text, input.formats, password_first);
+    let by_format = split_by_format(text, formats, password_first);
     let known = find_known_password(&hints, text, password_first)?;
     if let Some(known) = known.filter(|known| text.chars().count() < known.chars().count() + EXTRA_CHARS_MIN)
     {

@@ -3,7 +3,7 @@
 use tessera_texts::text;
 
 use super::auth_context::AuthContext;
-use super::foreign_pin::{self, VerifiedPins};
+use super::foreign_pin;
 use super::password::{self, PasswordResult};
 use super::policy_lookup::{PolicyTarget, all_values, value, value_for_entry_point};
 use crate::context::Context;
@@ -215,19 +215,13 @@ pub struct PinCheck<'a> {
     user: Option<&'a KnownUser>,
     resolver_unavailable: bool,
     last_hash_failed: bool,
-    verified_pins: VerifiedPins,
+    verified_pins: Vec<(Serial, SecretText)>,
 }
 
 impl<'a> PinCheck<'a> {
     #[must_use]
     pub fn new(mode: OtpPinMode, user: Option<&'a KnownUser>) -> Self {
-        Self {
-            mode,
-            user,
-            resolver_unavailable: false,
-            last_hash_failed: false,
-            verified_pins: VerifiedPins::default(),
-        }
+        Self { mode, user, resolver_unavailable: false, last_hash_failed: false, verified_pins: Vec::new() }
     }
 
     #[must_use]
@@ -294,7 +288,7 @@ impl<'a> PinCheck<'a> {
                     let result = foreign_pin::verify(cx, hash, &spelling)?;
                     self.last_hash_failed = matches!(result, Availability::Unavailable(_));
                     if result == Availability::Available(true) {
-                        self.verified_pins.add(serial, &spelling);
+                        self.verified_pins.push((serial.clone(), spelling.as_str().into()));
                     }
                     result == Availability::Available(true)
                 }
@@ -312,7 +306,7 @@ impl<'a> PinCheck<'a> {
     }
 
     /// Returns the PINs that have matched a foreign hash so far.
-    pub(crate) fn take_verified_pins(&mut self) -> VerifiedPins {
+    pub(crate) fn take_verified_pins(&mut self) -> Vec<(Serial, SecretText)> {
         std::mem::take(&mut self.verified_pins)
     }
 

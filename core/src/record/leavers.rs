@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::named_enum;
 use crate::time::UnixMillis;
 use crate::user::ResolverSpec;
 
@@ -44,13 +45,15 @@ impl LeaversRunV1 {
     }
 }
 
-/// Why a resolver cannot tell who has left.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum DirectoryProblem {
-    Unavailable,
-    Truncated,
-    Empty,
-    Undefined,
+named_enum! {
+    /// Why a resolver cannot tell who has left.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    pub enum DirectoryProblem {
+        Unavailable = "unavailable",
+        Truncated = "truncated",
+        Empty = "empty",
+        Undefined = "undefined",
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

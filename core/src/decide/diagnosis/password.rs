@@ -1,5 +1,6 @@
 //! Finds out why even the correct password of a user would be rejected.
 
+use super::Diagnosis;
 use super::reason::DiagnosisReason;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
@@ -11,29 +12,24 @@ use crate::record::{FirstFactor, ResolverKind};
 use crate::resolver::hash_problem::HashProblem;
 use crate::user::account::AccountRestriction;
 
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct PasswordFindings {
-    pub(super) problem: Option<DiagnosisReason>,
-    pub(super) hash_problem: Option<HashProblem>,
-    /// Replaces the dry run's result, which assumes that the hash can be verified.
-    pub(super) overriding_reason: Option<DiagnosisReason>,
-}
-
+/// Notes the password's problems in `found`. Returns a reason that replaces the dry run's result, which assumes that the
+/// hash can be verified.
 pub(super) fn inspect(
     cx: &mut Context<'_>,
     user: &KnownUser,
     report: &Report,
-) -> Result<PasswordFindings, Stop> {
-    let mut found = PasswordFindings { problem: find_restriction(user), ..PasswordFindings::default() };
+    found: &mut Diagnosis,
+) -> Result<Option<DiagnosisReason>, Stop> {
+    found.password_problem = find_restriction(user);
     let resolver = resolver_ref(cx, &user.owner.resolver).filter(|resolver| {
         matches!(resolver.definition.kind, ResolverKind::Passwd | ResolverKind::Sql)
             && resolver.spec.resolver().as_str() != crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER
     });
-    let Some(resolver) = resolver else { return Ok(found) };
+    let Some(resolver) = resolver else { return Ok(None) };
     let answer = cx.ask(Question::InspectPasswordHash { resolver, user_id: user.owner.user_id.clone() })?;
     let reason = if let Answer::HashInspected(problem) = answer {
         let reason = problem.map(|_| DiagnosisReason::UnverifiablePassword);
-        (found.problem, found.hash_problem) = (found.problem.or(reason), *problem);
+        (found.password_problem, found.hash_problem) = (found.password_problem.or(reason), *problem);
         reason
     } else {
         Some(DiagnosisReason::ResolverUnavailable)
@@ -42,8 +38,7 @@ pub(super) fn inspect(
         .tokens
         .iter()
         .any(|(_, outcome)| matches!(outcome, Outcome::Accepted(_)) && !needs_password(outcome));
-    found.overriding_reason = reason.filter(|_| needs_password(&report.outcome) && !has_other_method);
-    Ok(found)
+    Ok(reason.filter(|_| needs_password(&report.outcome) && !has_other_method))
 }
 
 /// Corrects an outcome for a user whose hash cannot be verified.

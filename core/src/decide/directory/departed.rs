@@ -15,18 +15,6 @@ use crate::record::DirectoryProblem;
 use crate::resolver::roster::{Freshness, Roster};
 use crate::user::{ResolverSpec, UserId};
 
-impl DirectoryProblem {
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Unavailable => "unavailable",
-            Self::Truncated => "truncated",
-            Self::Empty => "empty",
-            Self::Undefined => "undefined",
-        }
-    }
-}
-
 pub(crate) fn complete_roster(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,

@@ -17,7 +17,7 @@ use crate::decide::challenge::is_probably_challenge_response;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::key_counters::was_used_by_owner;
 use crate::decide::enrollment::policies::check_limits_for_user;
-use crate::decide::password::{self, AmbiguousInput, OtpFormat, PasswordResult};
+use crate::decide::password::{self, OtpFormat, PasswordResult};
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::pin::{PinOtpSplit, store_pin};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
@@ -136,11 +136,7 @@ pub(super) fn verified_password<'c>(
     // With `passthru`, only the user directory counts failed password attempts, so wrong passwords must be sent to it.
     let is_answer = !is_set(cx, &PASSTHRU, PolicyTarget::user(user))?
         && is_probably_challenge_response(cx, user, check.transaction_id.as_deref(), text);
-    let result = password::verify_whole_input(
-        cx,
-        user,
-        AmbiguousInput { text, formats: &formats, is_challenge_response: is_answer },
-    )?;
+    let result = password::verify_whole_input(cx, user, text, &formats, is_answer)?;
     Ok(result.is_correct().then_some(submitted))
 }
 

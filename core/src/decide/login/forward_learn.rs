@@ -13,6 +13,7 @@ use super::verdict::{UsedToken, Verdict};
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
+use crate::decide::foreign_pin;
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::person::required::record_upstream_factor;
 use crate::decide::pin::{PinCheck, PinOtpSplit, otp_pin_mode};
@@ -101,7 +102,7 @@ fn check_locally(
     // Static credentials come last, because checking one may require a slow hash.
     candidates.sort_by_key(Candidate::is_static);
     let outcome = learner.check_candidates(cx, &candidates)?;
-    learner.pins.take_verified_pins().replace_hashes(cx)?;
+    foreign_pin::replace_hashes(cx, learner.pins.take_verified_pins())?;
     Ok(outcome)
 }
 

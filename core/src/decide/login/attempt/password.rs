@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use super::{CheckResult, Context, TokenChecker};
 use crate::decide::challenge;
-use crate::decide::password::{self, AmbiguousInput, OtpFormat, PasswordResult};
+use crate::decide::password::{self, OtpFormat, PasswordResult};
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::token::{LoginModes, forward};
@@ -85,11 +85,7 @@ impl TokenChecker<'_> {
         let formats: Vec<OtpFormat> =
             serials.iter().filter_map(|serial| expected_format(cx, serial)).collect();
         let is_answer = challenge::is_probably_challenge_response(cx, user, self.login.transaction, text);
-        password::verify_whole_input(
-            cx,
-            user,
-            AmbiguousInput { text, formats: &formats, is_challenge_response: is_answer },
-        )
+        password::verify_whole_input(cx, user, text, &formats, is_answer)
     }
 }
 

@@ -5,6 +5,7 @@
 //! other PINs.
 
 use super::{Candidate, CheckResult, Context, Interruption, TokenChecker};
+use crate::decide::foreign_pin;
 use crate::decide::login::verdict::Verdict;
 use crate::decision::Stop;
 use crate::decision::facts::Question;
@@ -19,7 +20,7 @@ impl TokenChecker<'_> {
         let pins = self.pin_check.take_verified_pins();
         let verdict = self.combine_results(cx)?;
         if verdict.is_verified() || verdict.challenge.is_some() {
-            pins.replace_hashes(cx)?;
+            foreign_pin::replace_hashes(cx, pins)?;
         }
         if let Some(used) =
             verdict.token.as_ref().filter(|used| verdict.is_verified() && used.token_type == TokenType::Pw)
