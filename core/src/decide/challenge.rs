@@ -146,11 +146,20 @@ pub(crate) fn is_expired(
 /// Closes a correctly answered challenge and marks it valid. A polling client treats that as a successful login.
 pub(crate) fn close(cx: &mut Context<'_>, challenge: &StoredChallenge, by_phone: bool) {
     consume(cx, challenge, by_phone);
+    record_last_answer(cx, challenge, true, by_phone.then_some(true));
+}
+
+fn record_last_answer(
+    cx: &mut Context<'_>,
+    challenge: &StoredChallenge,
+    valid: bool,
+    confirmed: Option<bool>,
+) {
     update_challenge(cx, challenge, |record| {
         record.open = false;
         record.received = true;
-        record.valid = true;
-        record.confirmed = by_phone.then_some(true);
+        record.valid = valid;
+        record.confirmed = confirmed;
         record.received_count = record.received_count.saturating_add(1);
     });
 }
@@ -179,13 +188,7 @@ pub(crate) fn consume(cx: &mut Context<'_>, challenge: &StoredChallenge, by_phon
 }
 
 pub(crate) fn decline(cx: &mut Context<'_>, challenge: &StoredChallenge) {
-    update_challenge(cx, challenge, |record| {
-        record.open = false;
-        record.received = true;
-        record.valid = false;
-        record.confirmed = Some(false);
-        record.received_count = record.received_count.saturating_add(1);
-    });
+    record_last_answer(cx, challenge, false, Some(false));
 }
 
 pub(crate) fn replace_data(cx: &mut Context<'_>, challenge: &StoredChallenge, data: &str) {

@@ -234,9 +234,8 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
         return Ok(None);
     }
     if cx.is_dry_run() {
-        let Some(hit) = assumed_match(cx, &user.realm, check, |kind| kind == TokenType::Remote) else {
-            return Ok(None);
-        };
+        let hit = assumed_match(cx, &user.realm, check, |kind| kind == TokenType::Remote);
+        let Some(hit) = hit else { return Ok(None) };
         return Ok(password::verify(cx, user, hit.pin.expose())?.is_correct().then_some(hit));
     }
     let configuration = cx.view.configuration();

@@ -245,7 +245,7 @@ pub(crate) fn still_holds(cx: &mut Context<'_>, user: &KnownUser, evidence: &Evi
         Evidence::Upstream(copy) => upstream_objection(cx, user, copy.as_ref())?,
         Evidence::Password | Evidence::Exemption => Some(FailureReason::NoMatchingToken),
     };
-    Ok(objection.inspect(|reason| cx.record_failure_reason(*reason)).is_none())
+    Ok(application::passes(cx, objection))
 }
 
 /// Returns true if an administrator's sign-in with this token would still be granted, from the caller's address.

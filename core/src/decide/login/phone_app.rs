@@ -89,10 +89,9 @@ impl Request for LinotpPushResponse {
             cx.record_failure_with(FailureReason::UnknownTransaction, transaction);
             return Ok(false);
         };
-        let (id, serial) = (found.id.clone(), found.record.serial.clone());
-        let is_valid = verify_response(cx, &id, &serial, &response)?;
-        let (name, result) = (if self.accepts { "accept" } else { "reject" }, is_valid);
-        cx.note(&format!("{name}: {result}"));
+        let is_valid = verify_response(cx, &found.id, &found.record.serial, &response)?;
+        let name = if self.accepts { "accept" } else { "reject" };
+        cx.note(&format!("{name}: {is_valid}"));
         Ok(is_valid)
     }
 }

@@ -60,12 +60,7 @@ pub(super) fn find_spelling(
             resolvers.iter().copied().filter(|spec| !outages.silent.contains_key(spec)).collect();
         prefetch_login(cx, &answering, login)?;
     }
-    let ambiguous = || {
-        UserResolution::Ambiguous(RequestUser {
-            login: to_nfc(login).into_owned(),
-            realm: Some(realm.clone()),
-        })
-    };
+    let ambiguous = || UserResolution::Ambiguous(requested(login, realm));
     let mut found: Option<(Owner, Arc<UserEntry>)> = None;
     let mut aliases = Vec::new();
     for &spec in resolvers {
@@ -97,7 +92,6 @@ fn find_in_first(
     outages: &mut Outages,
     login: &str,
 ) -> Result<Option<UserResolution>, Stop> {
-    let requested = || RequestUser { login: to_nfc(login).into_owned(), realm: Some(realm.clone()) };
     for &spec in resolvers {
         let resolution = match outages.match_login(cx, spec, login)? {
             LoginMatch::One(UserLookup::Absent) => continue,
@@ -106,11 +100,15 @@ fn find_in_first(
                 UserResolution::Known(KnownUser::new(entry, owner, realm.clone(), login))
             }
             LoginMatch::One(UserLookup::Unavailable(outage)) => {
-                UserResolution::Unavailable(requested(), outage)
+                UserResolution::Unavailable(requested(login, realm), outage)
             }
-            LoginMatch::Ambiguous => UserResolution::Ambiguous(requested()),
+            LoginMatch::Ambiguous => UserResolution::Ambiguous(requested(login, realm)),
         };
         return Ok(Some(resolution));
     }
     Ok(None)
+}
+
+fn requested(login: &str, realm: &RealmName) -> RequestUser {
+    RequestUser { login: to_nfc(login).into_owned(), realm: Some(realm.clone()) }
 }

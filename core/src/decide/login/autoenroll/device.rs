@@ -49,7 +49,7 @@ pub(super) fn begin(
 ) -> Result<Verdict, Stop> {
     let auth = AuthContext::new(cx, source, Some(user));
     let use_link = source.is_text_only || is_on(cx, &AUTOENROLLMENT_LINK, PolicyTarget::user(user))?;
-    if use_link && let Some(sent) = token_with_valid_link(cx, user)? {
+    if use_link && let Some(sent) = token_with_valid_link(cx, user) {
         return issue_challenge(cx, auth, sent, LINK_SENT_PROMPT, Vec::new());
     }
     pending::discard(cx, user, &[EnrollmentOrigin::Login, EnrollmentOrigin::Portal]);
@@ -83,10 +83,10 @@ pub(super) fn begin(
 }
 
 /// Returns the pending token if its enrollment link is still valid, so that a retried login sends no second email.
-fn token_with_valid_link(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
+fn token_with_valid_link(cx: &mut Context<'_>, user: &KnownUser) -> Option<Serial> {
     let pending = pending_token(cx, user);
     let links = sessions::list_by_owner(cx, &user.owner);
-    Ok(pending.filter(|serial| links.iter().any(|(_, link)| link.enrolling_token.as_ref() == Some(serial))))
+    pending.filter(|serial| links.iter().any(|(_, link)| link.enrolling_token.as_ref() == Some(serial)))
 }
 
 fn pending_token(cx: &mut Context<'_>, user: &KnownUser) -> Option<Serial> {

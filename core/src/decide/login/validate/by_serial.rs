@@ -23,14 +23,12 @@ pub(super) fn find_by_serial(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial>
     let mut owners: Vec<Option<Owner>> = Vec::new();
     // The scan does not record transaction preconditions, so read each matching token again through the view, which
     // does.
-    serials.retain(|serial| match cx.view.token(serial) {
-        Some(token) => {
-            if !owners.contains(&token.owner) {
-                owners.push(token.owner.clone());
-            }
-            true
+    serials.retain(|serial| {
+        let Some(token) = cx.view.token(serial) else { return false };
+        if !owners.contains(&token.owner) {
+            owners.push(token.owner.clone());
         }
-        None => false,
+        true
     });
     match owners.as_slice() {
         [Some(owner)] => {
