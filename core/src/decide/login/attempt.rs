@@ -16,26 +16,20 @@
 //! | `WrongAnswer` | the answer to a challenge is wrong              | rejected                | all tokens          |
 //! | `Invalid`     | nothing matches                                 | rejected                | all tokens          |
 //!
-//! `Deferred` is temporary: the token needs a remote server, which [`upstream`] queries after the local tokens have
+//! `Deferred` is temporary: the token needs a remote server, which [`deferred`] queries after the local tokens have
 //! been checked. A repeat of the last accepted OTP is rejected without counting as a failure; see [`resent_otp`].
-//! A migrated PIN with a slow hash also defers its token; see [`slow_pin`].
+//! A migrated PIN with a slow hash also defers its token; see [`deferred`].
 //! If the PIN is the resolver password, [`password`] determines the order of the checks.
 //! A wrong OTP also counts if the request triggers a challenge or polls for a push; see [`wrong_otp_count`].
 
 mod assumed;
-mod challenge_types;
-mod eligible;
-mod forward_target;
+mod deferred;
 mod input;
 mod outcome;
 mod password;
-mod push;
-mod recipient_check;
 mod resent_otp;
 mod response;
-mod slow_pin;
 mod state;
-mod upstream;
 mod wrong_otp_count;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -70,9 +64,9 @@ use crate::token::{
 use crate::user::Serial;
 use crate::user::user_input::is_garbled;
 
-use challenge_types::ChallengeTypes;
-pub(super) use eligible::eligible_tokens;
+use input::ChallengeTypes;
 pub(crate) use input::LoginInput;
+pub(super) use input::eligible_tokens;
 pub(crate) use outcome::append_audit_detail;
 use state::{Candidate, CheckResult, Interruption};
 

@@ -1,29 +1,34 @@
 //! Combines the per-token results into a verdict and writes the changes.
 
-use super::forward_target::update_target;
-use super::state::is_unconfirmed_push;
 use std::sync::Arc;
 
-use super::{Candidate, CheckResult, Context, LoginInput, TokenChecker};
+use super::state::is_unconfirmed_push;
+use super::{Candidate, CheckResult, LoginInput, TokenChecker};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
+use crate::context::Context;
 use crate::decide::challenge::{self, StoredChallenge, TokenToChallenge, origin};
 use crate::decide::directory::outage::record_unchecked_password;
+use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::login::{offline, rollout_tokens};
 use crate::decide::person::account_status::password_failure;
+use crate::decide::policy_lookup::is_set;
 use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::change_token;
-use crate::decide::usage::limits::increment;
+use crate::decide::token_holder::applies_to_token;
+use crate::decide::usage::last_access::record_indirect_use;
+use crate::decide::usage::limits::{UsageLimits, increment};
 use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::Scope;
+use crate::policy::catalogue::authentication::NO_FAILCOUNTER_FORWARDING;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, FirstFactor, TokenType, TokenV1, key};
-use crate::token::ResyncUpdate;
 use crate::token::fido2::Assertion;
+use crate::token::{ResyncUpdate, apply_resync_update};
 
 impl TokenChecker<'_> {
     pub(super) fn combine_results(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
@@ -400,4 +405,54 @@ fn audit_tokens(
 pub(crate) fn append_audit_detail(cx: &mut Context<'_>, text: &str) {
     let before = &cx.audit.action_detail;
     cx.audit.action_detail = if before.is_empty() { text.into() } else { format!("{before}{text}").into() };
+}
+
+/// Updates the target of a forward token after a login.
+///
+/// `has_failed` says that a wrong OTP counts against the forward token. Otherwise it changes only the auto-resync state.
+pub(crate) fn update_target(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    candidate: &Candidate,
+    login_succeeded: bool,
+    has_failed: bool,
+) -> Result<(), Stop> {
+    let Some(target) = &candidate.target else { return Ok(()) };
+    let keep_fail_counter = applies_to_token(cx, is_set, &NO_FAILCOUNTER_FORWARDING, user, &candidate.token)?;
+    let rules = target.token.token_type.rules();
+    // A target with an invalid limit has not been checked.
+    let limits = UsageLimits::from_info(&target.token.info).unwrap_or_default();
+    let before = cx.view.usage(&target.serial);
+    let mut usage = before.clone();
+    match (&candidate.result, has_failed) {
+        (CheckResult::Valid { proof, .. }, _) => {
+            let usage = Arc::make_mut(&mut usage);
+            rules.advance(usage, proof.clone());
+            record_indirect_use(cx, usage);
+            if login_succeeded {
+                limits.count_success(usage);
+                if !keep_fail_counter {
+                    lockout::clear_lockout(usage);
+                }
+                if let Some(changed) = rules.on_success(&target.token) {
+                    cx.view.put_token(&target.serial, changed);
+                }
+            }
+        }
+        (_, true) => {
+            if !keep_fail_counter {
+                // Pass no user, because the user who is logging in owns the forward token and not necessarily the
+                // target token.
+                lockout::record_failure(cx, None, (&target.serial, &target.token), &mut usage)?;
+            }
+            let usage = Arc::make_mut(&mut usage);
+            limits.count_attempt(usage);
+            apply_resync_update(usage, target.resync);
+        }
+        (_, false) => apply_resync_update(Arc::make_mut(&mut usage), target.resync),
+    }
+    if usage != before {
+        cx.view.put(key::Usage(target.serial.clone()), usage);
+    }
+    Ok(())
 }

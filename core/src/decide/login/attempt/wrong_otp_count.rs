@@ -1,7 +1,7 @@
 //! Counts wrong OTPs in requests that also trigger a challenge or poll for a push. Such a request is not a failure in
 //! itself. However, a correct OTP in it would have been accepted, so a wrong OTP must count as a failed attempt.
 
-use super::forward_target::update_target;
+use super::outcome::update_target;
 use super::state::is_unconfirmed_push;
 use super::{Candidate, CheckResult, Context, TokenChecker};
 use crate::audit::reason::FailureReason;

@@ -1,10 +1,12 @@
-//! Avoids computing the slow hashes of migrated PINs for tokens that the user is not logging in with.
+//! Avoids querying upstream OTP servers, and computing the slow hashes of migrated PINs, for tokens that the user is not
+//! logging in with.
 //!
 //! A token that needs a slow hash is deferred, unless the input contains a valid OTP for it. If another token matches,
 //! the deferred token is never checked. Otherwise it is checked as usual, so failures count exactly as they do for
 //! other PINs.
 
-use super::{Candidate, CheckResult, Context, Interruption, TokenChecker};
+use super::{Candidate, CheckResult, Interruption, TokenChecker};
+use crate::context::Context;
 use crate::decide::foreign_pin;
 use crate::decide::login::verdict::Verdict;
 use crate::decision::Stop;
@@ -63,5 +65,35 @@ impl TokenChecker<'_> {
         let otp = rules.normalize_otp(self.split(subject).otp);
         let attempt = Attempt::standalone(token, otp.expose(), &cx.facts, &self.configuration.settings);
         rules.profile().supports_otp_lookup && matches!(rules.verify(&attempt), Ok(Verification::Accepted(_)))
+    }
+
+    /// Checks the tokens that need an upstream server. Does nothing if a local token has already matched, so that the
+    /// login does not wait for a server that may be down.
+    ///
+    /// The first match wins, local or upstream, so it does not matter which other servers have responded by then.
+    pub(super) fn check_upstream_tokens(&mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        if self.has_valid_token() {
+            return Ok(());
+        }
+        self.may_query_upstream = true;
+        let mut queries = Vec::new();
+        for candidate in std::mem::take(&mut self.candidates) {
+            if !matches!(candidate.result, CheckResult::Deferred) || self.has_valid_token() {
+                self.candidates.push(candidate);
+                continue;
+            }
+            match self.check_token(cx, &candidate.serial) {
+                Err(Stop::Ask(question)) => {
+                    queries.push(question);
+                    self.candidates.push(candidate);
+                }
+                result => result?,
+            }
+        }
+        if self.has_valid_token() { Ok(()) } else { cx.ask_all(queries) }
+    }
+
+    pub(super) fn has_valid_token(&self) -> bool {
+        self.candidates.iter().any(|candidate| matches!(candidate.result, CheckResult::Valid { .. }))
     }
 }
