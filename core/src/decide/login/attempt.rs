@@ -37,8 +37,8 @@ use std::sync::Arc;
 
 use super::application;
 use super::authorize::implied_user;
-use super::expired_tokens::retire;
 use super::grant::Evidence;
+use super::spent_tokens::retire;
 use super::verdict::{UsedToken, Verdict};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;

@@ -1,6 +1,5 @@
 //! Applies `authorization` policies to a login: the realm to search, and whether the user and token are allowed.
 
-use super::setrealm;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
@@ -10,18 +9,19 @@ use crate::decide::directory::user::{
 };
 use crate::decide::person::{account_status, block};
 use crate::decide::policy_lookup::{
-    PolicyTarget, realm_of_owner, resolve_owner, subject, value, value_for_entry_point,
+    PolicyTarget, has_explicit_realm, realm_of_owner, resolve_owner, subject, value, value_for_entry_point,
 };
 use crate::decide::rights::grants::lacks_role;
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::Action;
-use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
+use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, SETREALM, TOKENTYPE};
 use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::query::Authorization;
 use crate::policy::value::{ActionValue, words};
 use crate::policy::{Identity, Scope};
 use crate::record::{EntryPoint, TokenType};
 use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
+use crate::user::user_input::to_nfc;
 use crate::user::{Owner, RealmName, Serial};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -119,9 +119,9 @@ impl LoginUser {
         if is_blocked {
             return Ok(login_user);
         }
-        let mapped = match setrealm::map_unknown_domain(cx, params, &login_user.resolution)? {
+        let mapped = match map_unknown_domain(cx, params, &login_user.resolution)? {
             Some(mapped) => Some(mapped),
-            None => setrealm::map_user(cx, params, target, &[submitted, canonical, params.user.trim()])?,
+            None => map_user(cx, params, target, &[submitted, canonical, params.user.trim()])?,
         };
         Ok(Self { resolution: mapped.unwrap_or(login_user.resolution), ..login_user })
     }
@@ -295,4 +295,57 @@ pub(super) fn policy_violation(
     let search = UnanchoredRegex::parse(&expression)
         .map_err(|error| Refusal::Conflict(format!("policy action {}: {error}", SERIAL.name).into()))?;
     Ok((!search.is_match(serial.as_str())).then_some(FailureReason::SerialNotAuthorized))
+}
+
+/// Applies the `setrealm` policy when the domain part of a login name is not a known realm. LinOTP installations use
+/// such policies instead of realm aliases.
+///
+/// If the default realm has a user whose login is the full name including the domain, the realm is changed only by a
+/// policy that lists that domain explicitly.
+fn map_unknown_domain(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    in_default_realm: &UserResolution,
+) -> Result<Option<UserResolution>, Stop> {
+    let Some((login, domain)) = params.split_unknown_domain(&cx.view.configuration()) else {
+        return Ok(None);
+    };
+    let (login, domain) = (to_nfc(login), RealmName::normalized(domain));
+    let identity = Identity { login: &login, realm: Some(domain.as_str()), ..Identity::default() };
+    let target = PolicyTarget { user: Some(identity), realm: Some(&domain) };
+    if !in_default_realm.is_unmatched() && !has_explicit_realm(cx, &SETREALM, target)? {
+        return Ok(None);
+    }
+    map_user(cx, params, target, &[params.user.trim(), &login])
+}
+
+/// Looks up each variant of the login name in the realm that a policy selects for `target`. Returns `None` if the realm
+/// does not change.
+fn map_user(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    target: PolicyTarget<'_>,
+    spellings: &[&str],
+) -> Result<Option<UserResolution>, Stop> {
+    let Some(realm) = value(cx, &SETREALM, target)?.filter(|realm| !realm.trim().is_empty()) else {
+        return Ok(None);
+    };
+    if target.realm == Some(&cx.view.configuration().canonical_realm(&realm)) {
+        return Ok(None);
+    }
+    let mut resolution = None;
+    // Try the first spelling again at the end, so that an unknown user is reported and audited under that spelling.
+    let spellings = spellings.iter().filter(|spelling| !spelling.is_empty());
+    for spelling in spellings.clone().chain(spellings.take(1)) {
+        let mapped = UserParams {
+            user: (*spelling).to_owned(),
+            realm: Some(String::from(&*realm)),
+            res_conf: params.res_conf.clone(),
+        };
+        resolution = Some(identify_user(cx, &mapped)?);
+        if !resolution.as_ref().is_some_and(UserResolution::is_unmatched) {
+            break;
+        }
+    }
+    Ok(resolution)
 }

@@ -6,7 +6,7 @@ use super::attempt::append_audit_detail;
 use super::authorize::{LoginUser, implied_user};
 use super::check_request::Check;
 use super::forward_learn;
-use super::forward_server::servers::{find_service_account, usable_servers};
+use super::forward_server::policy::{find_service_account, usable_servers};
 use super::forward_server::{is_forwarded, policy, query_servers, request, transactions};
 use super::grant::{Claim, Evidence};
 use super::pipeline::{Extras, Login};

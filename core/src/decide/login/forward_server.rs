@@ -3,16 +3,14 @@
 mod factors;
 pub(super) mod local_copy;
 pub(crate) mod policy;
-mod reply;
 pub(super) mod request;
-pub(super) mod servers;
 pub(super) mod transactions;
 
 pub(crate) use self::factors::require_second_factor;
 use self::factors::{Input, ends_with_otp};
 use self::local_copy::LocalCopy;
-use self::reply::verdict_from_reply;
-use self::servers::usable_servers;
+use self::policy::usable_servers;
+use self::request::verdict_from_reply;
 use super::check_request::Check;
 use super::grant::Evidence;
 use super::verdict::{LoginStatus, Verdict};

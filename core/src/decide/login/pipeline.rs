@@ -12,10 +12,10 @@
 //! that needs it and no earlier, because a lookup can ask a directory for groups, add a note or refuse the request.
 
 use super::authorize::LoginUser;
-use super::detail::add_detail;
+use super::detail::{add_attributes, add_detail};
 use super::grant::{Claim, admit};
 use super::idempotency::{Retry, with_idempotency};
-use super::radius_attributes::add_attributes;
+
 use super::verdict::{LoginOutcome, LoginStatus, Verdict};
 use super::{application, challenge_password};
 use crate::audit::source::SourceNote;

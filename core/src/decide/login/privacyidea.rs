@@ -2,22 +2,22 @@
 //! polling.
 
 pub mod offline_refill;
-mod otp_only;
 
 use std::collections::BTreeMap;
 
 use self::offline_refill::OfflineCredentials;
-use super::application;
+use super::application::may_skip_first_factor;
 use super::attempt::{append_audit_detail, eligible_tokens};
 use super::authorize::{LoginUser, implied_user};
 use super::check_request::Check;
-use super::forward_relay;
+use super::forward_relay::{self, forward_for_owner};
 use super::forward_server::is_forwarded;
+use super::grant::Claim;
 use super::idempotency::Retry;
 use super::passkey::{CheckPasskey, with_default_realm};
 use super::pipeline::{Extras, Login};
 use super::verdict::{LoginOutcome, Verdict};
-use super::without_pin::{effective_token, is_usable_by};
+use super::without_pin::{self, effective_token, is_usable_by};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
@@ -29,7 +29,7 @@ use crate::decide::rights::require_user;
 use crate::decide::rights::token_selection::audit_serials;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
-use crate::record::{EntryPoint, TokenType};
+use crate::record::{EntryPoint, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::token::LoginModes;
 use crate::user::{Serial, TransactionId};
@@ -88,8 +88,8 @@ impl Request for PrivacyideaCheck {
                 let check = &Check { source: privacyidea_source(&check.source), ..check.clone() };
                 let outcome = check.to_login(Retry::with_names(check, "otponly")).run(
                     cx,
-                    |cx| otp_only::find(cx, check).map(Some),
-                    |cx, auth, _, found| otp_only::check(cx, auth, check, found),
+                    |cx| find_otp_only(cx, check).map(Some),
+                    |cx, auth, _, found| check_otp_only(cx, auth, check, found),
                 )?;
                 (outcome, None)
             }
@@ -172,7 +172,7 @@ fn forwarded_owner(cx: &mut Context<'_>, check: &Check) -> Result<Option<UserPar
     if !is_forwarded(cx, &owner)? {
         return Ok(None);
     }
-    otp_only::named_or_owner(cx, &check.user, &token).map(Some)
+    named_or_owner(cx, &check.user, &token).map(Some)
 }
 
 /// `validate/triggerchallenge`: challenges the tokens of a user whose password the caller has already verified.
@@ -206,7 +206,7 @@ impl Request for TriggerChallenge {
 impl TriggerChallenge {
     fn find(&self, cx: &mut Context<'_>) -> Result<KnownUser, Stop> {
         let params = &match self.0.serial.as_deref().and_then(|serial| cx.view.token(&serial.into())) {
-            Some(token) => otp_only::named_or_owner(cx, &self.0.user, &token)?,
+            Some(token) => named_or_owner(cx, &self.0.user, &token)?,
             None => self.0.user.clone(),
         };
         let login_user = LoginUser::find(cx, params)?;
@@ -225,7 +225,7 @@ impl TriggerChallenge {
         user: &KnownUser,
         check: &Check,
     ) -> Result<Verdict, Stop> {
-        if !application::may_skip_first_factor(cx) {
+        if !may_skip_first_factor(cx) {
             return Ok(Verdict::default());
         }
         if let Some(verdict) = forward_relay::trigger(cx, user, check)? {
@@ -286,4 +286,68 @@ impl Request for PollTransaction {
         let visible = challenges.iter().filter(|stored| origin::may_poll(cx, &stored.id, auth));
         Ok(visible.filter_map(|stored| stored.record.confirmed).max())
     }
+}
+
+/// The token types that generate OTPs without a challenge. Types such as `spass` are excluded, because they have only a
+/// PIN and no OTP to check.
+const OTP_ONLY_TYPES: [TokenType; 6] = [
+    TokenType::Hmac,
+    TokenType::Totp,
+    TokenType::Motp,
+    TokenType::Tan,
+    TokenType::Yubikey,
+    TokenType::Yubico,
+];
+
+/// `otponly` checks one token's OTP without its PIN. This needs the `triggerchallenge` permission, which already lets a
+/// service account log users in without the PIN.
+fn find_otp_only(cx: &mut Context<'_>, check: &Check) -> Result<(Claim, (KnownUser, Serial)), Stop> {
+    if cx.facts.caller.administrator.is_none() {
+        return Err(Refusal::invalid("otponly", "requires a service account").into());
+    }
+    let serial = Serial::from(check.serial.as_deref().ok_or(Refusal::MissingParameter("serial"))?);
+    check.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
+    let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
+    let params = named_or_owner(cx, &check.user, &token)?;
+    let login_user = LoginUser::find(cx, &params)?;
+    require_user(cx, &TRIGGER_CHALLENGE, &params, &login_user.resolution)?;
+    let user = login_user.as_known_user().ok_or(Refusal::UnknownUser(params.user))?.clone();
+    login_user.record_login(cx);
+    cx.note("otponly");
+    Ok((login_user.into(), (user, serial)))
+}
+
+fn check_otp_only(
+    cx: &mut Context<'_>,
+    auth: AuthContext<'_>,
+    check: &Check,
+    (user, serial): (KnownUser, Serial),
+) -> Result<Verdict, Stop> {
+    let (Some(otp), Some(token), true) = (&check.pass, cx.view.token(&serial), may_skip_first_factor(cx))
+    else {
+        return Ok(Verdict::default());
+    };
+    let is_eligible = OTP_ONLY_TYPES.contains(&effective_token(cx, &token).token_type)
+        && check.tokens(cx, Some(&user)).contains(&serial)
+        && is_usable_by(cx, &user, &serial);
+    if !is_eligible {
+        return Ok(Verdict::rejected(cx, FailureReason::NoMatchingToken));
+    }
+    let serials = &[serial];
+    forward_for_owner(cx, check, serials)?
+        .map_or_else(|| without_pin::check(cx, auth, serials, otp, None), Ok)
+}
+
+/// Returns the user whom a service account has named, or else the token's owner.
+fn named_or_owner(cx: &mut Context<'_>, params: &UserParams, token: &TokenV1) -> Result<UserParams, Stop> {
+    if !params.user.is_empty() {
+        return Ok(params.clone());
+    }
+    let owner = resolve_owner(cx, token)?.ok_or_else(|| match cx.resolver_unavailable {
+        true => Refusal::Unavailable("the resolver is unavailable".into()),
+        false => Refusal::MissingParameter("user"),
+    })?;
+    let realm = cx.login_rules().realm.as_ref().unwrap_or(&owner.realm);
+    let realm = params.realm().unwrap_or(realm.as_str()).to_owned();
+    Ok(UserParams { user: owner.login, realm: Some(realm), ..params.clone() })
 }

@@ -7,8 +7,8 @@ use tessera_texts::text;
 
 use super::application;
 use super::authorize::LoginUser;
-use super::chap;
 use super::check_request::{Check, CredentialForm};
+use super::credential;
 use super::grant::Claim;
 use super::idempotency::Retry;
 use super::pipeline::{Extras, Login};
@@ -114,7 +114,7 @@ impl Request for RadiusLogin {
             |cx| self.find(cx, &check),
             |cx, _, user, (check, serials)| check.check_found(cx, user, &serials),
         )?;
-        let verdict = chap::rederive_session_keys(cx, &check, outcome.verdict)?;
+        let verdict = credential::rederive_session_keys(cx, &check, outcome.verdict)?;
         check.with_push_wait(cx, verdict)
     }
 }

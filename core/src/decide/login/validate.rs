@@ -26,7 +26,7 @@ use super::idempotency::Retry;
 use super::pipeline::{Extras, Login};
 use super::verdict::LoginOutcome;
 pub use super::verdict::{UsedToken, Verdict};
-use super::{application, autoassign, credential, forward_relay, push_only, tokenless_user, unknown_user};
+use super::{application, autoassign, credential, forward_relay, push_only, tokenless_user};
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
@@ -450,7 +450,7 @@ fn handle_unknown_user(
     params: &UserParams,
     user: &RequestUser,
 ) -> Result<Verdict, Stop> {
-    if params.resolver().is_none() && unknown_user::is_accepted(cx, params, user)? {
+    if params.resolver().is_none() && tokenless_user::accepts_unknown_user(cx, params, user)? {
         cx.record_rule(TokenlessRule::UnknownUser);
         return Ok(exempt(cx, login_method::BY_UNKNOWN_USER_SETTING));
     }

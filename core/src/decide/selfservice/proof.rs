@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::grant::Evidence;
-use crate::decide::login::rollout_tokens::is_rollout_token;
+use crate::decide::login::spent_tokens::is_rollout_token;
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::person::administrator::is_self_enrolled;
 use crate::decide::person::factor::replaced_methods;

@@ -13,7 +13,7 @@ use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::verdict::{UsedToken, Verdict};
-use crate::decide::login::{offline, rollout_tokens};
+use crate::decide::login::{offline, spent_tokens};
 use crate::decide::person::account_status::password_failure;
 use crate::decide::policy_lookup::is_set;
 use crate::decide::stored::message_quota::Quota;
@@ -74,7 +74,7 @@ impl TokenChecker<'_> {
             && let Some(used) = candidates.iter().find(|one| matches!(one.result, CheckResult::Valid { .. }))
         {
             if cx.view.configuration().policies.has_active_policy(Scope::Enrollment) {
-                rollout_tokens::purge(cx, self.login.auth.user, &used.token)?;
+                spent_tokens::purge_rollout_tokens(cx, self.login.auth.user, &used.token)?;
             }
             if self.follows_password(cx) {
                 passkey_standing::raise(cx, &used.serial, passkey_standing::Standing::User);

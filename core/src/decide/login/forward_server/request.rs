@@ -1,11 +1,21 @@
-//! Builds the request for the other server.
+//! Builds the request for the other server, and reads its reply.
 
+use serde_json::{Map, Value};
+
+use crate::audit::detail::Step;
+use crate::audit::login_method;
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::check_request::Check;
+use crate::decide::login::grant::Evidence;
+use crate::decide::login::verdict::{LoginDetail, LoginStatus, Verdict};
 use crate::decision::Stop;
-use crate::decision::facts::ForwardedLogin;
+use crate::decision::facts::{ForwardedLogin, RemoteReply};
+use crate::decision::upstream_reply::{is_success, reports_outage};
 use crate::decision::upstream_request::{Endpoint, HttpOptions};
+use crate::secret::SecretText;
 
 /// The options that are never forwarded.
 const WITHHELD: [&str; 6] = [
@@ -67,4 +77,66 @@ fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
     let others = check.options.iter().filter(|(name, _)| !WITHHELD.contains(&name.as_str()));
     all.extend(others.map(|(name, text)| (name.clone(), text.clone())));
     all
+}
+
+/// Turns the other server's reply into a verdict.
+pub(super) fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply, check: &Check) -> Verdict {
+    let (answered, mut relayed) = (check.transaction_id.as_deref(), None);
+    let mut failure = FailureReason::ForwardRejected;
+    let (accepted, remote_detail) = match reply {
+        RemoteReply::Accepted => (true, None),
+        RemoteReply::Rejected => (false, None),
+        RemoteReply::Challenged { state, message } => {
+            let remote_detail = serde_json::json!({ "transactionid": state, "message": message });
+            (false, Some(remote_detail.to_string()))
+        }
+        RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
+            Ok(reply) => {
+                if reports_outage(&reply) {
+                    failure = FailureReason::ForwardUnavailable;
+                }
+                if check.plugin.is_some() && reply.pointer("/result/authentication").is_some() {
+                    relayed = Some(Box::new(SecretText::from(body.as_str())));
+                }
+                let remote_detail = reply.get("detail").and_then(Value::as_object).cloned();
+                (is_success(&reply), remote_detail.map(|detail| detail_for_client(detail, check)))
+            }
+            Err(_) => {
+                cx.note("the server's reply is not a valid LinOTP response");
+                return Verdict::rejected(cx, FailureReason::ForwardUnavailable);
+            }
+        },
+    };
+    // Only privacyIDEA knows cancellations. Another server may accept one as the login of an unknown user.
+    let accepted = accepted && (relayed.is_some() || !check.cancels_enrollment());
+    cx.audit.success = accepted;
+    if accepted {
+        append_audit_detail(cx, login_method::BY_OTHER_SERVER);
+    } else {
+        cx.record_failure_reason(failure);
+    }
+    let status =
+        if accepted { LoginStatus::Verified(Evidence::Upstream(None)) } else { LoginStatus::Rejected };
+    let detail = remote_detail.map(LoginDetail::Remote);
+    // A server may repeat the transaction when it rejects the answer.
+    let challenge = detail.as_ref().and_then(LoginDetail::remote_challenge);
+    if !accepted && challenge.is_some_and(|(id, _)| Some(id.as_str()) != answered) {
+        cx.login.step = Some(Step::Intermediate);
+    }
+    Verdict { status, detail, relayed, ..Verdict::default() }
+}
+
+fn detail_for_client(mut detail: Map<String, Value>, check: &Check) -> String {
+    // LinOTP's clients know a challenge only by this name.
+    if let Some(id) = detail.get("multi_challenge").and_then(|all| all.pointer("/0/transaction_id")).cloned()
+    {
+        detail.entry("transactionid").or_insert(id);
+    }
+    // RADIUS replies are stored for retransmissions, so leave out images and the seeds of new tokens.
+    if check.source.is_text_only {
+        detail.retain(|name, _| {
+            matches!(name.as_str(), "transactionid" | "transaction_id" | "message" | "serial")
+        });
+    }
+    Value::Object(detail).to_string()
 }
