@@ -2,23 +2,23 @@
 //!
 //! A [dry run](super::login::dry_run) decides. This module names its outcome and adds the state of each token.
 
-mod password;
 mod reason;
 
-use crate::decide::tokens::state::{TokenState, TokenStates};
-use crate::record::TokenHead;
 use std::net::IpAddr;
 
 use tessera_texts::text;
 
 pub use self::reason::DiagnosisReason;
 use crate::audit::account::Accounts;
+use crate::audit::reason::FailureReason;
 use crate::audit::search::Filter;
 use crate::audit::source::SourceNote;
 use crate::context::{Context, Request};
 use crate::decide::admins::audit_access::visible_logins;
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, tokens_of};
+use crate::decide::directory::user::{
+    KnownUser, UserParams, UserResolution, identify_user, resolver_ref, tokens_of,
+};
 use crate::decide::login::application::has_pin;
 use crate::decide::login::dry_run::overview::visible_applications;
 use crate::decide::login::dry_run::{Client, DryRun, Outcome, Rejection, Report};
@@ -31,17 +31,20 @@ use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::protection::status::ProtectionStatus;
 use crate::decide::rights::{granted_realms, user_access_denied};
 use crate::decide::tokens::link_issuer::usable_invitation;
+use crate::decide::tokens::state::{TokenState, TokenStates};
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
 use crate::decide::user_status::UserStatus;
+use crate::decision::facts::{Answer, Question};
 use crate::decision::{Refusal, Stop};
 use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, TokenType};
+use crate::record::{EntryPoint, FirstFactor, ResolverKind, TokenHead, TokenType};
 use crate::resolver::hash_problem::HashProblem;
 use crate::time::UnixMillis;
 use crate::token::forward;
+use crate::user::account::AccountRestriction;
 use crate::user::{ApplicationName, RealmName, ResolverName, Serial};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -155,10 +158,7 @@ impl Request for Diagnose {
             (None, ..) => Vec::new(),
         };
         if diagnosis.hash_problem.is_some() {
-            diagnosis
-                .applications
-                .iter_mut()
-                .for_each(|(_, outcome)| password::reject_password_login(outcome));
+            diagnosis.applications.iter_mut().for_each(|(_, outcome)| reject_password_login(outcome));
         }
         cx.audit.action_detail = diagnosis.reason.name().into();
         cx.audit.success = true;
@@ -218,7 +218,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         let has_pin = has_pin(cx, &serial, &token)?;
         found.invitation = Some(OpenInvitation { token_type: token.token_type, expires_at, has_pin });
     }
-    let of_password = password::inspect(cx, user, report, &mut found)?;
+    let of_password = inspect_password(cx, user, report, &mut found)?;
     found.uses_token_pin = find_pin_mode(cx, user)? == OtpPinMode::TokenPin;
     let enrollment = Enrollment::load(cx, user)?;
     found.has_former_factor = enrollment.has_former_factor;
@@ -311,6 +311,58 @@ fn diagnose_tokens(
         });
     }
     tokens
+}
+
+/// Notes the password's problems in `found`. Returns a reason that replaces the dry run's result, which assumes that the
+/// hash can be verified.
+fn inspect_password(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    report: &Report,
+    found: &mut Diagnosis,
+) -> Result<Option<DiagnosisReason>, Stop> {
+    found.password_problem = find_restriction(user);
+    let resolver = resolver_ref(cx, &user.owner.resolver).filter(|resolver| {
+        matches!(resolver.definition.kind, ResolverKind::Passwd | ResolverKind::Sql)
+            && resolver.spec.resolver().as_str() != crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER
+    });
+    let Some(resolver) = resolver else { return Ok(None) };
+    let answer = cx.ask(Question::InspectPasswordHash { resolver, user_id: user.owner.user_id.clone() })?;
+    let reason = if let Answer::HashInspected(problem) = answer {
+        let reason = problem.map(|_| DiagnosisReason::UnverifiablePassword);
+        (found.password_problem, found.hash_problem) = (found.password_problem.or(reason), *problem);
+        reason
+    } else {
+        Some(DiagnosisReason::ResolverUnavailable)
+    };
+    let has_other_method = report
+        .tokens
+        .iter()
+        .any(|(_, outcome)| matches!(outcome, Outcome::Accepted(_)) && !needs_password(outcome));
+    Ok(reason.filter(|_| needs_password(&report.outcome) && !has_other_method))
+}
+
+/// Corrects an outcome for a user whose hash cannot be verified.
+fn reject_password_login(outcome: &mut Outcome) {
+    if needs_password(outcome) {
+        *outcome = Outcome::Rejected(Rejection::Reason(FailureReason::PasswordCheckRefused));
+    }
+}
+
+fn needs_password(outcome: &Outcome) -> bool {
+    matches!(outcome, Outcome::Accepted(accepted) if accepted.first_factor == Some(FirstFactor::Password))
+}
+
+fn find_restriction(user: &KnownUser) -> Option<DiagnosisReason> {
+    match user.entry.account.restriction? {
+        AccountRestriction::Locked => Some(DiagnosisReason::AccountLocked),
+        AccountRestriction::PasswordExpired => Some(DiagnosisReason::PasswordExpired),
+        AccountRestriction::PasswordMustChange => Some(DiagnosisReason::PasswordMustChange),
+        AccountRestriction::Disabled
+        | AccountRestriction::Expired
+        | AccountRestriction::LogonHours
+        | AccountRestriction::Workstation => None,
+    }
 }
 
 #[cfg(test)]

@@ -13,7 +13,6 @@ pub mod departure;
 pub mod enrollment;
 pub(crate) mod factor;
 pub(crate) mod required;
-pub(crate) mod upstream;
 
 use self::accounts::{Match, Person, has_records};
 use self::departure::Suspension;

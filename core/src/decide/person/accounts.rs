@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::coverage::{forwarded_realms, forwarding_realms};
 use super::coverage::{is_retired, related_realms, resolver_covers, scan_realms, was_valid_in};
 use super::factor::confirmed_tokens;
-use super::upstream::{forwarded_realms, forwarding_realms};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::known_logins::{KnownAccount, all_accounts_named, required_factor};

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::accounts::{Match, Person};
+use super::coverage;
 use super::factor::is_factor;
-use super::upstream;
 use crate::context::Context;
 use crate::decide::directory::known_logins::{accounts_named, required_factor as stored, required_factors};
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, tokens_of};
@@ -252,7 +252,7 @@ pub(crate) fn block_forwarding(
     user: &KnownUser,
     is_blocked: bool,
 ) -> Result<bool, Stop> {
-    if is_blocked && !(local_factors(cx, user).is_empty() && upstream::may_forward(cx, user)?) {
+    if is_blocked && !(local_factors(cx, user).is_empty() && coverage::may_forward(cx, user)?) {
         return Ok(false);
     }
     let mut has_changed = false;
