@@ -38,7 +38,6 @@ mod client;
 mod cluster;
 mod config;
 mod error;
-mod impact;
 mod lenient;
 mod operation;
 mod policy;
@@ -62,8 +61,9 @@ pub use builder::ClientBuilder;
 pub use client::{Client, Method};
 pub use cluster::{Download, NodeHealth};
 pub use error::ClientError;
-pub use impact::{DraftChange, PolicyChange};
-pub use policy::{ExplainedPolicy, Policy, PolicyAnswer, PolicyFilter, PolicyQuestion};
+pub use policy::{
+    DraftChange, ExplainedPolicy, Policy, PolicyAnswer, PolicyChange, PolicyFilter, PolicyQuestion,
+};
 pub use provider::{NewProvider, Provider, ProviderType};
 pub use realm::Realm;
 pub use resolver::{Resolver, ResolverCheck, ResolverDetail, ResolverReport, passwd_resolver_spec};

@@ -7,7 +7,6 @@ mod accounting;
 mod accounting_limits;
 mod admission;
 mod exchange;
-mod sender;
 mod tls;
 mod udp;
 

@@ -6,10 +6,10 @@
 
 #[cfg(feature = "server")]
 mod bootstrap_marker;
-mod compare;
 #[cfg(feature = "server")]
 mod init_and_join;
 mod join_token;
+mod maintenance;
 mod progress;
 #[cfg(feature = "server")]
 mod provision;
@@ -17,7 +17,6 @@ mod provision;
 mod recover;
 mod remove_and_transfer;
 mod shrink;
-mod snapshot;
 mod status;
 
 use clap::Subcommand;
@@ -134,7 +133,7 @@ pub(crate) enum Cluster {
     ///
     /// Nodes take snapshots automatically. A manual one shortens the log before a restart or a join.
     #[command(after_help = "Examples:\n  tessera cluster snapshot\n  tessera cluster snapshot 2")]
-    Snapshot(snapshot::Snapshot),
+    Snapshot(maintenance::Snapshot),
     /// Drain a node, remove it permanently and shut it down.
     #[command(
         after_help = "Examples:\n  tessera cluster leave 3\n  tessera cluster leave --url https://otp3.example.com:7480"
@@ -161,7 +160,7 @@ impl Cluster {
                 connection.run(transfer, remove_and_transfer::TransferLeadership::run)
             }
             Self::Status(status) => connection.run(status, status::Status::run),
-            Self::Compare => block_on(compare::run(connection)),
+            Self::Compare => block_on(maintenance::compare(connection)),
             Self::Snapshot(snapshot) => block_on(snapshot.run(connection)),
             Self::Leave(leave) => block_on(leave.run(connection)),
         }

@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{Client, ClusterStatus, NodeStatus};
 
-use super::compare;
+use super::maintenance;
 use super::progress::quorum_summary;
 use crate::output::{self, Format};
 
@@ -62,7 +62,7 @@ impl Status {
         });
         output::table(&head, rows);
         output::line(&quorum_summary(&status));
-        compare::alarms(&status.nodes).iter().for_each(|alarm| output::line(alarm));
+        maintenance::alarms(&status.nodes).iter().for_each(|alarm| output::line(alarm));
         for line in pending_changes(&status).iter().chain(&status.warnings) {
             output::line(line);
         }
@@ -116,7 +116,7 @@ fn row(node: &NodeStatus) -> Vec<String> {
         number(node.lag),
         text(&node.version),
         number(node.supported_level.into()),
-        compare::state(node).to_owned(),
+        maintenance::state(node).to_owned(),
         if node.reachable { "yes" } else { "no" }.to_owned(),
     ]
 }
