@@ -1,7 +1,7 @@
 //! Test vectors from RFC 6287 appendix C, and invalid suites.
 
 use super::*;
-use crate::algo::hotp::HashAlgorithm;
+use crate::algo::hash::HashAlgorithm;
 
 const KEY64: &[u8] = b"1234567890123456789012345678901234567890123456789012345678901234";
 
