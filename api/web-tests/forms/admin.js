@@ -145,7 +145,9 @@ export function adminForms(cluster, fixtures) {
     },
     "unlock a user": onUser("", "Unlock", { given: lock, says: "unlocked", holds: tokenHas("LinOtp.FailCount", 0) }),
     "disable a user's tokens": onUser("block", "Disable", { says: "no longer has a usable token", holds: isDisabled }),
+    "end a user's sessions": onUser("", "End sessions", { says: "was signed out everywhere", storesNothing: true }),
     "block a user": onUser("block-user", "Block", {
+      source: "admin/users/state.rs",
       says: "is blocked", holds: async (id) => (await call("/admin/why", owner(id))).person.state === "blocked",
     }),
     "start invitations": {
