@@ -53,21 +53,21 @@ impl Section {
 
     pub(crate) const fn entry(self) -> SectionEntry {
         let (url, icon, key, class) = match self {
-            Self::Dashboard => ("/manage/", Icon::Tiles, "d", ""),
-            Self::Applications => ("/manage/applications", Icon::Window, "l", "in-settings"),
-            Self::Tokens => ("/manage/tokens", Icon::Token, "t", "in-tokens"),
-            Self::Users => ("/manage/users", Icon::People, "u", "in-users"),
-            Self::Policies => ("/manage/policies", Icon::Shield, "p", "in-policies"),
-            Self::Audit => ("/manage/audit", Icon::Lines, "a", "in-audit"),
-            Self::Reports => ("/manage/reports", Icon::Chart, "o", "in-settings"),
-            Self::Resolvers => ("/manage/stores", Icon::Database, "s", "in-stores"),
-            Self::Protection => ("/manage/protection", Icon::Lock, "b", "in-settings"),
-            Self::SelfService => ("/manage/self-service", Icon::Phone, "v", ""),
-            Self::Messages => ("/manage/messages", Icon::Message, "m", "in-messages"),
-            Self::Sinks => ("/manage/sinks", Icon::Swap, "n", "in-settings"),
-            Self::Administrators => ("/manage/administrators", Icon::Key, "i", "in-settings"),
-            Self::Settings => ("/manage/settings", Icon::Sliders, "e", "in-settings"),
-            Self::Cluster => ("/manage/cluster", Icon::Cluster, "c", "in-cluster"),
+            Self::Dashboard => ("/manage/", Icon::TILES, "d", ""),
+            Self::Applications => ("/manage/applications", Icon::WINDOW, "l", "in-settings"),
+            Self::Tokens => ("/manage/tokens", Icon::TOKEN, "t", "in-tokens"),
+            Self::Users => ("/manage/users", Icon::PEOPLE, "u", "in-users"),
+            Self::Policies => ("/manage/policies", Icon::SHIELD, "p", "in-policies"),
+            Self::Audit => ("/manage/audit", Icon::LINES, "a", "in-audit"),
+            Self::Reports => ("/manage/reports", Icon::CHART, "o", "in-settings"),
+            Self::Resolvers => ("/manage/stores", Icon::DATABASE, "s", "in-stores"),
+            Self::Protection => ("/manage/protection", Icon::LOCK, "b", "in-settings"),
+            Self::SelfService => ("/manage/self-service", Icon::PHONE, "v", ""),
+            Self::Messages => ("/manage/messages", Icon::MESSAGE, "m", "in-messages"),
+            Self::Sinks => ("/manage/sinks", Icon::SWAP, "n", "in-settings"),
+            Self::Administrators => ("/manage/administrators", Icon::KEY, "i", "in-settings"),
+            Self::Settings => ("/manage/settings", Icon::SLIDERS, "e", "in-settings"),
+            Self::Cluster => ("/manage/cluster", Icon::CLUSTER, "c", "in-cluster"),
         };
         SectionEntry { url, icon, key, class }
     }

@@ -113,7 +113,7 @@ async fn render_page(call: &Call, name: &str, problem: Option<&str>) -> Result<R
             div.head {
                 h1 { (Tab::Keys.name(ctx.language)) }
                 @if ctx.may_write() && !has_dialog {
-                    (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), ctx.say(msg::api_key_new_key)))
+                    (button("main", &format!("{PAGE}?ask=create"), Some(Icon::PLUS), ctx.say(msg::api_key_new_key)))
                 }
             }
             (Tab::Keys.links(ctx.language))
@@ -163,7 +163,7 @@ fn key_row(ctx: &AdminContext, name: &str, key: &ApiKeyV1, last_use: Option<Unix
     let created_by = key.created_by.split('@').next().unwrap_or_default();
     html! {
         li {
-            (Icon::Key)
+            (Icon::KEY)
             div {
                 h3 { (name) " " span.code.soft { (key.scopes.join(", ")) } }
                 p.soft {

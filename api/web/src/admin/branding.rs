@@ -63,7 +63,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
                     ul.card.items {
                         @for (kind, mail) in mails {
                             li {
-                                (Icon::Envelope)
+                                (Icon::ENVELOPE)
                                 div {
                                     h3 { a href=(mail_url(*kind)) { (mail_name(ctx.language, *kind)) } }
                                     p.soft { (mail.subject.expose()) }

@@ -82,7 +82,7 @@ impl AdminContext {
             header.side {
                 a.brand href="/manage/" { (self.brand.logo()) "Tessera" }
                 button.button.round.menu-button type="button" popovertarget="menu"
-                    aria-label=(language.say(msg::layout_menu)) { (Icon::Menu) }
+                    aria-label=(language.say(msg::layout_menu)) { (Icon::MENU) }
                 div.menu #menu popover {
                     nav aria-label=(language.say(msg::layout_main)) {
                         div { (links(&Section::PRIMARY)) }

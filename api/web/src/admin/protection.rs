@@ -58,7 +58,7 @@ fn search(ctx: &AdminContext, query: &str, total: usize) -> Html {
     html! {
         form.filters role="search" {
             div.search {
-                (Icon::Search)
+                (Icon::SEARCH)
                 input.input type="search" name="q" value=(query) aria-label=(ctx.say(msg::common_search))
                     placeholder=(ctx.say(msg::protection_address));
             }
@@ -74,7 +74,7 @@ fn row(ctx: &AdminContext, source: &str, block: &SourceBlockV1) -> Html {
     };
     html! {
         li {
-            (Icon::Lock)
+            (Icon::LOCK)
             div {
                 h3 { (source) }
                 p.soft {

@@ -235,7 +235,7 @@ impl RealmPage<'_> {
         let page_url = realm_url(self.realm.name.as_str());
         let users = format!("/manage/users?realm={}", url_encode(self.realm.name.as_str()));
         html! {
-            @if self.ctx.has_right("admin/userlist") { (button("", &users, Some(Icon::People), self.ctx.say(msg::common_users))) }
+            @if self.ctx.has_right("admin/userlist") { (button("", &users, Some(Icon::PEOPLE), self.ctx.say(msg::common_users))) }
             @if self.ctx.may_write() && !self.realm.admin {
                 @if self.realm.default { (self.action_button("", "no-default", self.ctx.say(msg::realm_unset_as_default))) }
                 @else { (self.action_button("", "default", self.ctx.say(msg::common_make_default))) }
@@ -273,7 +273,7 @@ impl RealmPage<'_> {
                 @if self.ctx.may_write() && self.realm.resolvers.len() > 1 {
                     (self.form("buttons", &html! {
                         (hidden_input("store", name))
-                        @if index > 0 { button.button.round name="action" value="up" aria-label=(up) title=(up) { (Icon::Up) } }
+                        @if index > 0 { button.button.round name="action" value="up" aria-label=(up) title=(up) { (Icon::UP) } }
                         button.button name="action" value="out" { (self.ctx.say(msg::common_remove_label)) }
                     }))
                 } @else { span {} }

@@ -105,7 +105,7 @@ fn render(ctx: &AdminContext, editor: &Editor, sinks: &[SinkStatus], dialog: &Di
             div.head {
                 h1 { (Section::Sinks.name(ctx.language)) }
                 @if ctx.may_write() && !has_form {
-                    (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), ctx.say(msg::sink_new_event_sink)))
+                    (button("main", &format!("{PAGE}?ask=create"), Some(Icon::PLUS), ctx.say(msg::sink_new_event_sink)))
                 }
             }
             (render_dialog(ctx, editor, dialog))
@@ -138,7 +138,7 @@ fn row(ctx: &AdminContext, SinkStatus { name, sink, cursor, lag, framing_in_use 
     };
     html! {
         li {
-            (Icon::Swap)
+            (Icon::SWAP)
             div {
                 h3 { (name.as_str()) }
                 p.soft {

@@ -126,7 +126,7 @@ impl UsersPage<'_> {
                 div.head {
                     h1 { (self.ctx.say(msg::common_users)) }
                     @if self.ctx.has_right("admin/show") && !self.ctx.needs_resolver() {
-                        (button("", "/manage/invitations", Some(Icon::Envelope), self.ctx.say(msg::common_invitations)))
+                        (button("", "/manage/invitations", Some(Icon::ENVELOPE), self.ctx.say(msg::common_invitations)))
                     }
                 }
                 (self.filter_form())
@@ -149,7 +149,7 @@ impl UsersPage<'_> {
         html! {
             form #user-filter .filters role="search" action="/manage/users" data-live="found" {
                 div.search {
-                    (Icon::Search)
+                    (Icon::SEARCH)
                     input.input type="search" name="q" value=(search) aria-label=(self.ctx.say(msg::common_search))
                         placeholder=(self.ctx.say(msg::user_name_username_or_email)) maxlength="500"
                         autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[search.is_empty()];

@@ -26,10 +26,10 @@ impl Tone {
     /// Returns an icon, so that the status is not conveyed by colour alone.
     pub(crate) const fn icon(self) -> Icon {
         match self {
-            Self::Info => Icon::Question,
-            Self::Success => Icon::ShieldChecked,
-            Self::Warn => Icon::Warning,
-            Self::Error => Icon::Lock,
+            Self::Info => Icon::QUESTION,
+            Self::Success => Icon::SHIELD_CHECKED,
+            Self::Warn => Icon::WARNING,
+            Self::Error => Icon::LOCK,
         }
     }
 }

@@ -36,8 +36,8 @@ impl Pager {
             }
             @if pages > 1 {
                 nav.buttons aria-label=(language.say(msg::pager_pages)) {
-                    (link(self.page.saturating_sub(1), self.page > 1, Icon::Left, language.say(msg::pager_previous_page)))
-                    (link(self.page + 1, self.page < pages, Icon::Right, language.say(msg::pager_next_page)))
+                    (link(self.page.saturating_sub(1), self.page > 1, Icon::LEFT, language.say(msg::pager_previous_page)))
+                    (link(self.page + 1, self.page < pages, Icon::RIGHT, language.say(msg::pager_next_page)))
                 }
             }
         }

@@ -172,18 +172,18 @@ pub(crate) fn needs_no_input(code: &str) -> bool {
 
 fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static str)) {
     let (icon, name, hint) = match code {
-        "totp" => (Icon::Phone, msg::common_authenticator_app, msg::portal_phone_shows_code),
-        "fido2" => (Icon::Fingerprint, msg::common_passkey, msg::portal_fingerprint_face_or_security),
-        "push" => (Icon::Phone, msg::common_push_notification, msg::portal_approve_sign_ins_with),
-        "tan" => (Icon::Lines, msg::common_recovery_codes, msg::portal_ten_single_use_codes),
-        "stock" => (Icon::Token, msg::common_hardware_token, msg::portal_device_issued),
-        "sms" => (Icon::Message, msg::common_sms, msg::portal_we_send_code_phone),
-        "email" => (Icon::Envelope, msg::common_email, msg::portal_we_send_code_inbox),
-        "qr" => (Icon::Phone, msg::common_qr_code_login, msg::portal_works_when_phone_offline),
-        "yubico" => (Icon::Key, msg::common_yubikey, msg::portal_types_code_for),
-        "hmac" => (Icon::Phone, msg::common_counter_based_app_hotp, msg::portal_tap_get_new_code),
-        "motp" => (Icon::Phone, msg::common_motp_app, msg::portal_app_with_own_pin),
-        _ => (Icon::Lock, msg::portal_second_password, msg::portal_static_password),
+        "totp" => (Icon::PHONE, msg::common_authenticator_app, msg::portal_phone_shows_code),
+        "fido2" => (Icon::FINGERPRINT, msg::common_passkey, msg::portal_fingerprint_face_or_security),
+        "push" => (Icon::PHONE, msg::common_push_notification, msg::portal_approve_sign_ins_with),
+        "tan" => (Icon::LINES, msg::common_recovery_codes, msg::portal_ten_single_use_codes),
+        "stock" => (Icon::TOKEN, msg::common_hardware_token, msg::portal_device_issued),
+        "sms" => (Icon::MESSAGE, msg::common_sms, msg::portal_we_send_code_phone),
+        "email" => (Icon::ENVELOPE, msg::common_email, msg::portal_we_send_code_inbox),
+        "qr" => (Icon::PHONE, msg::common_qr_code_login, msg::portal_works_when_phone_offline),
+        "yubico" => (Icon::KEY, msg::common_yubikey, msg::portal_types_code_for),
+        "hmac" => (Icon::PHONE, msg::common_counter_based_app_hotp, msg::portal_tap_get_new_code),
+        "motp" => (Icon::PHONE, msg::common_motp_app, msg::portal_app_with_own_pin),
+        _ => (Icon::LOCK, msg::portal_second_password, msg::portal_static_password),
     };
     (icon, (viewer.say(name), viewer.say(hint)))
 }

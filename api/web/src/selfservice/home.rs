@@ -37,7 +37,7 @@ pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
             section.block {
                 div.head {
                     h2 { (viewer.say(msg::portal_sign_in_methods)) }
-                    @if !types.is_empty() { a.button.main href="/selfservice/new" { (Icon::Plus) (viewer.say(msg::portal_add_another)) } }
+                    @if !types.is_empty() { a.button.main href="/selfservice/new" { (Icon::PLUS) (viewer.say(msg::portal_add_another)) } }
                 }
                 ul.card { @for method in &methods { (method.list_item(viewer, &buttons(viewer, method))) } }
             }
@@ -92,17 +92,17 @@ fn help_links(portal: &PortalContext, methods: &[TokenCard], phones: &[TokenCard
     let link = |page: &str, icon, label| viewer.menu_item(&format!("/selfservice/{page}"), None, icon, label);
     let may_block = account.is_permitted(&DISABLE) && account.tokens.iter().any(|token| token.row.active);
     let items = [
-        may_block.then(|| link("lost", Icon::Phone, lost)),
+        may_block.then(|| link("lost", Icon::PHONE, lost)),
         match phones {
             [] => None,
             [only] if methods.iter().all(|method| method.token_type != TokenType::Fido2.name()) => {
-                Some(viewer.menu_item(&replacement_url(only), Some("begin"), Icon::Swap, moved))
+                Some(viewer.menu_item(&replacement_url(only), Some("begin"), Icon::SWAP, moved))
             }
-            _ => Some(link("moved", Icon::Swap, moved)),
+            _ => Some(link("moved", Icon::SWAP, moved)),
         },
-        portal.may_resync().then(|| link("refused", Icon::Warning, refused)),
-        (account.pin_rule.is_some() && !methods.is_empty()).then(|| link("pin", Icon::Lock, pin)),
-        account.is_permitted(&HISTORY).then(|| link("history", Icon::Lines, activity)),
+        portal.may_resync().then(|| link("refused", Icon::WARNING, refused)),
+        (account.pin_rule.is_some() && !methods.is_empty()).then(|| link("pin", Icon::LOCK, pin)),
+        account.is_permitted(&HISTORY).then(|| link("history", Icon::LINES, activity)),
     ];
     items.into_iter().flatten().collect()
 }
@@ -112,7 +112,7 @@ fn buttons(viewer: Viewer<'_>, method: &TokenCard) -> Html {
     let verb = viewer.say(if method.state == State::Pending { msg::portal_finish } else { msg::common_test });
     html! {
         @if method.may_verify { (viewer.form(&method.verify_url(viewer.flow), "ask", "", &html! { button.button.bare aria-label={ (verb) ": " (name) } { (verb) } })) }
-        a.button.round href=(method.url()) aria-label=(say!(viewer.language, portal_manage_name, name)) { (Icon::More) }
+        a.button.round href=(method.url()) aria-label=(say!(viewer.language, portal_manage_name, name)) { (Icon::MORE) }
     }
 }
 

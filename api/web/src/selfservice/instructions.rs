@@ -24,7 +24,7 @@ impl PortalContext {
         let describe = |(name, outcome): &(ApplicationName, Outcome)| {
             let application = configuration.application(name)?;
             let text = describe(self.language, outcome, &application.record.instructions);
-            Some(html! { li.way { (Icon::Lock) div { b { (application.title()) } p { (text) } } } })
+            Some(html! { li.way { (Icon::LOCK) div { b { (application.title()) } p { (text) } } } })
         };
         Ok(html! {
             @if !applications.is_empty() {
@@ -52,7 +52,7 @@ impl PortalContext {
         };
         html! {
             @if (or_new_ones || !has_codes) && !account.tokens.is_empty() && account.may_add(TokenType::Tan) {
-                div.block { ul.offers { (viewer.menu_item(&self.flow.url("new/tan"), Some("begin"), Icon::Lines, label)) } }
+                div.block { ul.offers { (viewer.menu_item(&self.flow.url("new/tan"), Some("begin"), Icon::LINES, label)) } }
             }
         }
     }

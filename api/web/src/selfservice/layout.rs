@@ -59,7 +59,7 @@ impl<'a> Viewer<'a> {
         icon: Icon,
         (name, hint): (&str, &str),
     ) -> Html {
-        let content = html! { (icon) span { b { (name) } " " span.soft { (hint) } } (Icon::Right) };
+        let content = html! { (icon) span { b { (name) } " " span.soft { (hint) } } (Icon::RIGHT) };
         html! {
             li {
                 @match action {
@@ -124,15 +124,15 @@ impl<'a> PortalLayout<'a> {
         let body = html! {
             header {
                 a.brand href=[is_portal.then_some(HOME)] { (brand.logo()) (site) }
-                @if is_portal { a.button.round href="/selfservice/help" target=[is_secret.then_some("_blank")] aria-label=(viewer.say(msg::portal_help)) { (Icon::Question) } }
+                @if is_portal { a.button.round href="/selfservice/help" target=[is_secret.then_some("_blank")] aria-label=(viewer.say(msg::portal_help)) { (Icon::QUESTION) } }
                 @if is_portal && !viewer.csrf.is_empty() { (viewer.button("/selfservice/logout", "leave", "", viewer.say(msg::common_sign_out))) }
             }
             main #main tabindex="-1" {
                 (brand.banner())
                 div.narrow[content.layout == Layout::Narrow] {
-                    @if let Some(text) = flash { p.note.good.done role="status" { (Icon::Check) span { (viewer.say(text)) } } }
+                    @if let Some(text) = flash { p.note.good.done role="status" { (Icon::CHECK) span { (viewer.say(text)) } } }
                     @if self.is_signed_in && content.layout != Layout::Home {
-                        p.back { a href=(HOME) { (Icon::Left) (viewer.say(msg::portal_sign_in_methods_label)) } }
+                        p.back { a href=(HOME) { (Icon::LEFT) (viewer.say(msg::portal_sign_in_methods_label)) } }
                     }
                     h1 { (content.title) }
                     @if !content.intro.is_empty() { p.lead { (content.intro) } }
@@ -183,7 +183,7 @@ fn flash_message(completed_action: &str) -> Option<Label> {
 
 pub(crate) fn invitation_note(viewer: Viewer<'_>) -> Html {
     let text = viewer.say(msg::portal_open_invitation_open_link);
-    html! { p.note role="status" { (Icon::Envelope) span { (text) } } }
+    html! { p.note role="status" { (Icon::ENVELOPE) span { (text) } } }
 }
 
 pub(crate) fn helpdesk(info: &LoginPageInfo) -> Html {

@@ -72,7 +72,7 @@ pub(crate) fn recovery_codes(viewer: Viewer<'_>, codes: &[String], next: &str) -
     let lead = viewer.say(msg::portal_print_these_codes_or);
     let body = html! {
         div.block data-address=(next) { (token::code_list(viewer.language, codes)) }
-        p.after { a.button.main href=(next) { (Icon::Check) (viewer.say(msg::portal_i_saved_them)) } }
+        p.after { a.button.main href=(next) { (Icon::CHECK) (viewer.say(msg::portal_i_saved_them)) } }
     };
     PortalPage::new(Layout::Secret, viewer.say(msg::portal_recovery_codes), lead, body)
 }

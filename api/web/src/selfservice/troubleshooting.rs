@@ -31,7 +31,7 @@ impl PortalContext {
     pub(crate) fn phone_methods(&self, call: &Call) -> Vec<TokenCard> {
         let is_app = |token: &OwnToken| can_drift(token) || responds_out_of_band(token.token_type);
         let mut methods = self.token_cards(call, &|token| self.account.may_replace(token) && is_app(token));
-        methods.retain(|method| method.kind().icon == Icon::Phone);
+        methods.retain(|method| method.kind().icon == Icon::PHONE);
         let is_passkey =
             |token: &OwnToken| self.account.may_replace(token) && token.token_type == TokenType::Fido2;
         methods.extend(self.token_cards(call, &is_passkey));
@@ -134,7 +134,7 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
 
 /// An app cannot always be told from a hardware token, and the worse mistake is to leave a lost phone working.
 fn may_be_on_phone(method: &TokenCard) -> bool {
-    matches!(method.kind().icon, Icon::Phone | Icon::Message | Icon::Fingerprint)
+    matches!(method.kind().icon, Icon::PHONE | Icon::MESSAGE | Icon::FINGERPRINT)
         || [TokenType::Totp, TokenType::Hmac].iter().any(|known| known.name() == method.token_type)
 }
 

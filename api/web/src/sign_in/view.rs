@@ -56,7 +56,7 @@ impl PasswordStep<'_> {
                     p.or { span { (viewer.say(msg::sign_in_or)) } }
                     form.question method="post" action=(address) data-sign=(request) data-anybody {
                         (hidden_input("next", self.next)) (hidden_input("transaction", transaction)) (hidden_input("otp", "")) (passkey_errors(viewer))
-                        button.button.wide { (Icon::Fingerprint) (viewer.say(msg::common_use_my_passkey)) }
+                        button.button.wide { (Icon::FINGERPRINT) (viewer.say(msg::common_use_my_passkey)) }
                     }
                 }
             }
@@ -93,7 +93,7 @@ impl MfaStep<'_> {
     pub(super) fn lock_note(&self, viewer: Viewer<'_>) -> Html {
         let text =
             self.minutes_locked.map(|minutes| say!(viewer.language, sign_in_sign_in_method_locked, minutes));
-        html! { @if let Some(text) = text { p.note.warn role="status" { (Icon::Warning) span { (text) } } } }
+        html! { @if let Some(text) = text { p.note.warn role="status" { (Icon::WARNING) span { (text) } } } }
     }
 
     pub(super) fn portal_links(&self, viewer: Viewer<'_>, may_resync: bool) -> Html {

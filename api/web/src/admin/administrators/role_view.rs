@@ -42,12 +42,12 @@ impl AdministratorsPage<'_> {
                 }
                 @if directory.is_empty() {
                     p.soft { (self.ctx.say(msg::admin_none_yet_members_group)) }
-                } @else { (self.role_list(Icon::Database, &directory)) }
+                } @else { (self.role_list(Icon::DATABASE, &directory)) }
             }
             @if !keys.is_empty() {
                 section {
                     div.head { h2 { (self.ctx.say(msg::admin_roles_api_keys)) } }
-                    (self.role_list(Icon::Lock, &keys))
+                    (self.role_list(Icon::LOCK, &keys))
                 }
             }
         }

@@ -64,7 +64,7 @@ impl AdministratorsPage<'_> {
                 div.head {
                     h1 { (Tab::Administrators.name(self.ctx.language)) }
                     @if self.ctx.may_write() && dialog.is_none() {
-                        (button("main", &format!("{PAGE}?ask=add"), Some(Icon::Plus), self.ctx.say(msg::admin_new_administrator)))
+                        (button("main", &format!("{PAGE}?ask=add"), Some(Icon::PLUS), self.ctx.say(msg::admin_new_administrator)))
                     }
                 }
                 (Tab::Administrators.links(self.ctx.language))
@@ -98,7 +98,7 @@ impl AdministratorsPage<'_> {
         };
         html! {
             li {
-                (Icon::People)
+                (Icon::PEOPLE)
                 div.holder {
                     h3 { (local.login) @if local.is_caller { " " span.soft { (self.ctx.say(msg::admin_you)) } } }
                     @if let Some(entry) = role { (role_summary(self.ctx.language, entry)) }
@@ -190,7 +190,7 @@ impl AdministratorsPage<'_> {
         let (listed, remaining) = names.split_at(names.len().min(MAX_LISTED_USERS));
         html! {
             li {
-                (Icon::Database)
+                (Icon::DATABASE)
                 div {
                     h3 { (name) }
                     p.soft {

@@ -132,7 +132,7 @@ pub(super) fn secret_page(
     };
     let content = html! {
         div.note.good {
-            (Icon::Key)
+            (Icon::KEY)
             h2 { (language.say(msg::app_copy_now_will_not)) }
             (copyable_secret(language, secret.expose()))
         }

@@ -240,7 +240,7 @@ fn render_status(ctx: &AdminContext, entry: &ApplicationEntry, status: &Applicat
             url_encode(group),
             url_encode(entry.application.name.as_str())
         );
-        button("", &address, Some(Icon::Envelope), &label)
+        button("", &address, Some(Icon::ENVELOPE), &label)
     };
     html! {
         @if let Some(counts) = &status.enrollment {
@@ -269,7 +269,7 @@ fn policy_note(language: Language, entry: &ApplicationEntry) -> Html {
     html! {
         @if !found.is_empty() {
             div.note {
-                (Icon::Shield)
+                (Icon::SHIELD)
                 h2 { (language.say(msg::app_policies_can_also_apply)) }
                 @for (name, narrowing) in found {
                     p {

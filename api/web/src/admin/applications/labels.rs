@@ -110,7 +110,7 @@ pub(crate) fn badge(language: Language, record: &ApplicationV1, status: Option<&
 }
 
 pub(super) fn warning(text: &str) -> Html {
-    html! { div.note.warn { (Icon::Warning) p { (text) } } }
+    html! { div.note.warn { (Icon::WARNING) p { (text) } } }
 }
 
 pub(super) fn warnings(language: Language, all: &[ApplicationWarning]) -> Html {

@@ -45,7 +45,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         div.work.person.settings.application {
             div.head {
                 h1 { (title) }
-                @if ctx.may_write() { (button("main", &format!("{LIST_URL}?ask=create"), Some(Icon::Plus), ctx.say(msg::app_new_application))) }
+                @if ctx.may_write() { (button("main", &format!("{LIST_URL}?ask=create"), Some(Icon::PLUS), ctx.say(msg::app_new_application))) }
             }
             @if list.is_empty() {
                 div.empty { h2 { (ctx.say(msg::app_no_applications_yet)) } p.soft { (ctx.say(msg::app_add_vpn_ssh_servers)) } }
@@ -76,7 +76,7 @@ fn row(
     let status = statuses.and_then(|statuses| statuses.get(name));
     html! {
         li {
-            (if record.is_radius() { Icon::Router } else { Icon::Window })
+            (if record.is_radius() { Icon::ROUTER } else { Icon::WINDOW })
             div {
                 h2 { a href=(url(name.as_str())) { (name) } }
                 p { (rules(language, record, status)) }

@@ -137,7 +137,7 @@ impl AuditPage<'_> {
         html! {
             form.filters.seek #seek role="search" action="/manage/audit" data-live="found" {
                 div.search {
-                    (Icon::Search)
+                    (Icon::SEARCH)
                     input.input type="search" name="q" value=(text) aria-label=(self.ctx.say(msg::common_search))
                         placeholder=(self.ctx.say(msg::audit_username_serial_ip_address))
                         autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[text.is_empty()];

@@ -78,7 +78,7 @@ fn header(ctx: &AdminContext, members: &Members) -> Html {
                 (button("", "/manage/cluster?ask=backup", None, language.say(msg::cluster_back_up_now_dialog)))
             }
             @if offers(ctx, members, "cluster/members") {
-                (button("main", "/manage/cluster/add", Some(Icon::Plus), language.say(msg::cluster_add_node)))
+                (button("main", "/manage/cluster/add", Some(Icon::PLUS), language.say(msg::cluster_add_node)))
             }
         }
     }

@@ -86,7 +86,7 @@ fn menu(ctx: &AdminContext, members: &Members, node: &NodeStatus, condition: &Me
     html! {
         @if may_change || may_snapshot {
             details.more {
-                summary.button.round aria-label=(say!(language, cluster_actions_for_node_id, id)) { (Icon::More) }
+                summary.button.round aria-label=(say!(language, cluster_actions_for_node_id, id)) { (Icon::MORE) }
                 div.card {
                     @if may_change && can_lead { (action("/manage/cluster/transfer", msg::cluster_make_leader)) }
                     @if may_snapshot { (action("/manage/cluster/snapshot", msg::cluster_take_snapshot)) }

@@ -40,7 +40,7 @@ impl Checklist<'_> {
                         @for (number, (is_done, url, title, hint)) in (1..).zip(steps) {
                             li.complete[is_done] {
                                 span.marker {
-                                    @if is_done { (Icon::Check) span.hidden { (self.ctx.say(msg::dashboard_done)) } } @else { (number) }
+                                    @if is_done { (Icon::CHECK) span.hidden { (self.ctx.say(msg::dashboard_done)) } } @else { (number) }
                                 }
                                 div { a href=(url) { (self.ctx.say(title)) } p.soft.small { (self.ctx.say(hint)) } }
                             }

@@ -58,8 +58,8 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             div.head {
                 h1 { (Section::Dashboard.name(ctx.language)) }
                 @if token_types.is_some() { (search_form(ctx.language)) }
-                @if ctx.has_right("admin/import") { (button("", "/manage/tokens/import", Some(Icon::Import), ctx.say(msg::common_import))) }
-                @if ctx.may_enroll() { (button("main", "/manage/tokens/new", Some(Icon::Plus), ctx.say(msg::common_new_token))) }
+                @if ctx.has_right("admin/import") { (button("", "/manage/tokens/import", Some(Icon::IMPORT), ctx.say(msg::common_import))) }
+                @if ctx.may_enroll() { (button("main", "/manage/tokens/new", Some(Icon::PLUS), ctx.say(msg::common_new_token))) }
             }
             @if let Some(checklist) = &checklist { (checklist.render()) }
             @if let Some(logins) = &logins {
@@ -156,7 +156,7 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
 fn search_form(language: Language) -> Html {
     html! {
         form.search role="search" action=(Section::Tokens.url()) {
-            (Icon::Search)
+            (Icon::SEARCH)
             input.input type="search" name="q" aria-label=(language.say(msg::common_search))
                 placeholder=(language.say(msg::common_name_serial_or_current))
                 autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;

@@ -47,13 +47,13 @@ impl Services {
         let content = html! {
             ul.divided {
                 @if let Some(health) = self.cluster {
-                    (item(Icon::Cluster, language.say(msg::common_nodes), Section::Cluster.url(), node_state(language, health)))
+                    (item(Icon::CLUSTER, language.say(msg::common_nodes), Section::Cluster.url(), node_state(language, health)))
                 }
                 @for (name, is_reachable) in &self.resolvers {
-                    (item(Icon::Database, name, &resolver_url(name), resolver_state(*is_reachable)))
+                    (item(Icon::DATABASE, name, &resolver_url(name), resolver_state(*is_reachable)))
                 }
                 @for (channel, name, succeeded) in &self.providers {
-                    (item(Icon::Message, name, &providers::view::url(*channel, name), provider_state(*succeeded)))
+                    (item(Icon::MESSAGE, name, &providers::view::url(*channel, name), provider_state(*succeeded)))
                 }
             }
             @if has_external { p.soft.small { (language.say(msg::dashboard_as_seen_from_node)) } }

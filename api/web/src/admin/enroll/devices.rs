@@ -32,7 +32,7 @@ pub(crate) fn pairing_page(ctx: &AdminContext, serial: &str, url: &str, back: &s
                     }
                 }
             }
-            p { a.button.main href=(back) { (Icon::Check) (ctx.say(msg::common_done)) } }
+            p { a.button.main href=(back) { (Icon::CHECK) (ctx.say(msg::common_done)) } }
         }
     }
 }
@@ -63,7 +63,7 @@ pub(crate) fn passkey_page(
                 (alert(problem))
                 (passkey_errors(ctx.language, duplicate, &wrong_domain))
                 p { (ctx.say(msg::enroll_insert_key_select_register)) }
-                div.buttons { button.button.main { (Icon::Fingerprint) (ctx.say(msg::enroll_register)) } }
+                div.buttons { button.button.main { (Icon::FINGERPRINT) (ctx.say(msg::enroll_register)) } }
             }
         }
     }
@@ -75,7 +75,7 @@ pub(crate) fn recovery_codes_page(language: Language, serial: &str, codes: &[Str
             header.head { h1 { (language.say(msg::common_recovery_codes)) } }
             p.soft { (say!(language, enroll_each_code_can_used, serial)) }
             (code_list(language, codes))
-            p { a.button.main href=(back) { (Icon::Check) (language.say(msg::common_done)) } }
+            p { a.button.main href=(back) { (Icon::CHECK) (language.say(msg::common_done)) } }
         }
     }
 }

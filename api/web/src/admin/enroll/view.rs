@@ -377,7 +377,7 @@ pub(crate) fn one_time_secrets_page(
             header.head { h1 { (say!(language, enroll_serial_enrolled, serial)) } }
             p.soft { (language.say(msg::enroll_these_details_will_not)) }
             dl.facts data-secret { @for (name, text) in texts { dt { (name) } dd.code { (text) } } }
-            p { a.button.main href=(back) { (Icon::Check) (language.say(msg::common_done)) } }
+            p { a.button.main href=(back) { (Icon::CHECK) (language.say(msg::common_done)) } }
         }
     }
 }

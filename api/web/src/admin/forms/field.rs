@@ -197,7 +197,7 @@ impl<'a> Shown<'a> {
                     (after)
                     @if let Some(problem) = &self.problem { span.problem id={ (name) "-problem" } { (problem) } }
                     @if self.lost_secret { span.problem { (reenter) } }
-                    @if let Control::List(text) = control { p { button.button.bare name="action" value=(ADD_ROW) { (Icon::Plus) (text) } } }
+                    @if let Control::List(text) = control { p { button.button.bare name="action" value=(ADD_ROW) { (Icon::PLUS) (text) } } }
                 }
             }
         }

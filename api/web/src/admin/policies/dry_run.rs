@@ -104,7 +104,7 @@ impl DryRun<'_> {
         let reasons = html! { ul.why { @for found in explanations { (self.reason(language, found)) } } };
         html! {
             p.verdict {
-                @if after.as_deref().is_some_and(|value| value != "false") { (Icon::Check) } @else { (Icon::Cross) }
+                @if after.as_deref().is_some_and(|value| value != "false") { (Icon::CHECK) } @else { (Icon::CROSS) }
                 span {
                     b { (say(after)) "." } " "
                     @if before != after { (language.say(msg::policy_currently)) (say(before)) "." }
@@ -212,7 +212,7 @@ fn impact_note(language: Language, impact: PolicyImpact, realm: &str) -> Html {
     };
     let text = language.say(text);
     html! {
-        div.note.(Tone::Info.class()) { (Icon::People) h3 { (title) } @if !text.is_empty() { p { (text) } } }
+        div.note.(Tone::Info.class()) { (Icon::PEOPLE) h3 { (title) } @if !text.is_empty() { p { (text) } } }
     }
 }
 

@@ -213,7 +213,7 @@ impl Editor<'_> {
                 p.sentence {
                     (before) (value_input(language, &id, action, &values, has_focus)) (after) "."
                     button.button.round name="drop" value=(index) data-draft="rule"
-                        aria-label=(say!(language, policy_remove_name, name)) { (Icon::Cross) }
+                        aria-label=(say!(language, policy_remove_name, name)) { (Icon::CROSS) }
                 }
                 @if !action.has_effect {
                     p.problem { (language.say(msg::policy_rule_no_effect_and)) }
@@ -246,7 +246,7 @@ impl Editor<'_> {
         choices.extend(others);
         html! {
             details.offers #more open[is_open || !self.draft.action_query.is_empty()] {
-                summary { (Icon::Plus) (language.say(msg::policy_add_another_rule)) }
+                summary { (Icon::PLUS) (language.say(msg::policy_add_another_rule)) }
                 input.input type="search" name="find" value=(self.draft.action_query) data-draft="offers" autocomplete="off"
                     aria-label=(language.say(msg::policy_search_rules))
                         placeholder=(language.say(msg::policy_search_by_name_or));
@@ -365,7 +365,7 @@ impl Editor<'_> {
         let theirs = if conflict.is_deleted { view::POLICIES_PATH.to_owned() } else { self.url() };
         html! {
             div.note.warn role="alert" {
-                (Icon::Warning)
+                (Icon::WARNING)
                 h2 { (title) }
                 p { (language.say(msg::policy_nothing_overwritten_save_again)) }
                 @if !conflict.differences.is_empty() {

@@ -49,7 +49,7 @@ fn render(language: Language, lost: &LostRights, button: &Html) -> Html {
     html! {
         @if !lost.is_empty() {
             div.note.warn role="alert" {
-                (Icon::Warning)
+                (Icon::WARNING)
                 h2 { (language.say(msg::policy_would_lose_permissions)) }
                 @for (scope, actions) in lost {
                     p {

@@ -162,7 +162,7 @@ impl PolicyList {
                 div.head {
                     @if has_title { h2 { a href=(POLICIES_PATH) { (title) } } } @else { h1 { (title) } }
                     @if self.may_write {
-                        a.button.round href=(NEW_POLICY_PATH) aria-label=(language.say(msg::common_new_policy)) { (Icon::Plus) }
+                        a.button.round href=(NEW_POLICY_PATH) aria-label=(language.say(msg::common_new_policy)) { (Icon::PLUS) }
                     }
                 }
                 (search(language, &current_url, (&self.query, !has_title), language.say(msg::policy_name_action_user_or)))

@@ -20,9 +20,9 @@ pub(crate) const fn channel_label(channel: Channel, language: Language) -> &'sta
 
 pub(crate) const fn icon(channel: Channel) -> Icon {
     match channel {
-        Channel::Sms => Icon::Message,
-        Channel::Email => Icon::Envelope,
-        Channel::Voice | Channel::Push => Icon::Phone,
+        Channel::Sms => Icon::MESSAGE,
+        Channel::Email => Icon::ENVELOPE,
+        Channel::Voice | Channel::Push => Icon::PHONE,
     }
 }
 

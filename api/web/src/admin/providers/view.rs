@@ -30,7 +30,7 @@ fn section(ctx: &AdminContext, providers: &[ListedProvider], channel: Channel) -
     let rows: Vec<_> = providers.iter().filter(|row| row.channel == channel).collect();
     let add = html! {
         @if ctx.may_write() {
-            (button("", &format!("/manage/messages/{}/new", channel.name()), Some(Icon::Plus), ctx.say(msg::common_add)))
+            (button("", &format!("/manage/messages/{}/new", channel.name()), Some(Icon::PLUS), ctx.say(msg::common_add)))
         }
     };
     html! {

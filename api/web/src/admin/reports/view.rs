@@ -285,7 +285,7 @@ impl TrendSection<'_> {
 
 fn reporting_disabled_note(ctx: &AdminContext) -> Html {
     let language = ctx.language;
-    let add = button("", "/manage/policies/new", Some(Icon::Plus), language.say(msg::common_new_policy));
+    let add = button("", "/manage/policies/new", Some(Icon::PLUS), language.say(msg::common_new_policy));
     Note {
         tone: Tone::Info,
         title: language.say(msg::report_history_not_being_recorded),

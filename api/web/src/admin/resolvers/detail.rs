@@ -175,7 +175,7 @@ fn buttons(language: Language, view: &ResolverView, has_targets: bool) -> Html {
     html! {
         @if fields::kind(view) != ResolverType::Imported { (button("", &copy, None, language.say(msg::common_duplicate))) }
         @if has_targets {
-            (button("", &format!("{page_url}?ask=replace"), Some(Icon::Swap), language.say(msg::common_replace)))
+            (button("", &format!("{page_url}?ask=replace"), Some(Icon::SWAP), language.say(msg::common_replace)))
             (button("", &format!("{page_url}?ask=move"), None, language.say(msg::resolver_move_tokens)))
         }
         (button("stop", &format!("{page_url}?ask=remove"), None, language.say(msg::common_delete_dialog)))

@@ -68,7 +68,7 @@ impl ResolversPage<'_> {
                 div.head {
                     h1 { (language.say(msg::common_resolvers)) }
                     @if self.ctx.may_write() && has_resolvers {
-                        (button("main", "/manage/stores/new", Some(Icon::Plus), language.say(msg::resolver_new_resolver)))
+                        (button("main", "/manage/stores/new", Some(Icon::PLUS), language.say(msg::resolver_new_resolver)))
                     }
                 }
                 @if !has_user_realm { (self.setup_guide(language, has_resolvers)) }
@@ -124,13 +124,13 @@ impl ResolversPage<'_> {
                 div.head {
                     h2 { (language.say(msg::common_realms)) }
                     @if self.ctx.may_write() && offers_new {
-                        (button("bare", "/manage/stores?ask=realm", Some(Icon::Plus), language.say(msg::resolver_new_realm_dialog)))
+                        (button("bare", "/manage/stores?ask=realm", Some(Icon::PLUS), language.say(msg::resolver_new_realm_dialog)))
                     }
                 }
                 ul.card.items.stores {
                     @for realm in &self.overview.realms {
                         li {
-                            (if realm.admin { Icon::Key } else { Icon::People })
+                            (if realm.admin { Icon::KEY } else { Icon::PEOPLE })
                             div {
                                 h3 { a href=(realm_url(realm.name.as_str())) { (display_name(language, realm.name.as_str())) } }
                                 @if realm.admin {

@@ -31,11 +31,11 @@ named_enum! {
 impl ResolverType {
     pub(super) const fn icon(self) -> Icon {
         match self {
-            Self::ActiveDirectory | Self::Directory | Self::Entra | Self::Scim => Icon::People,
-            Self::Database => Icon::Database,
-            Self::File => Icon::Lines,
-            Self::Imported => Icon::Import,
-            Self::Administrators => Icon::Key,
+            Self::ActiveDirectory | Self::Directory | Self::Entra | Self::Scim => Icon::PEOPLE,
+            Self::Database => Icon::DATABASE,
+            Self::File => Icon::LINES,
+            Self::Imported => Icon::IMPORT,
+            Self::Administrators => Icon::KEY,
         }
     }
 

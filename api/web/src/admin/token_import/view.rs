@@ -197,7 +197,7 @@ pub(super) fn to_u64(length: usize) -> u64 {
 fn drop_zone(language: Language) -> Html {
     html! {
         div.drop {
-            (Icon::Import)
+            (Icon::IMPORT)
             label for="file" {
                 b { (language.say(msg::import_choose_file_came_with)) }
                 " " span.soft { (language.say(msg::import_or_drop_anywhere_on)) }
@@ -337,7 +337,7 @@ impl ImportResult {
         }
         let buttons = html! {
             (button("main", "/manage/tokens?show=unassigned", None, language.say(msg::common_unassigned_tokens)))
-            (button("", "/manage/tokens/import", Some(Icon::Import), language.say(msg::import_import_another_file)))
+            (button("", "/manage/tokens/import", Some(Icon::IMPORT), language.say(msg::import_import_another_file)))
         };
         let tone = match (imported + self.unchanged, self.skipped) {
             (0, _) => Tone::Error,

@@ -80,7 +80,7 @@ impl TokenDetail<'_> {
                         }
                     }
                     a.button.round href=(self.back("/manage/tokens"))
-                        aria-label=(self.ctx.say(msg::token_close)) { (Icon::Cross) }
+                        aria-label=(self.ctx.say(msg::token_close)) { (Icon::CROSS) }
                 }
                 (alert(self.problem))
                 @if let Some(dialog) = dialog { (dialog) } @else {

@@ -30,7 +30,7 @@ pub(crate) fn link_page(
             }
             p { (ctx.say(msg::token_link_can_used_once)) (ctx.time(until)) ". "
                 (ctx.say(msg::token_revoke_delete_token)) }
-            p { a.button.main href=(back) { (Icon::Check) (ctx.say(msg::common_done)) } }
+            p { a.button.main href=(back) { (Icon::CHECK) (ctx.say(msg::common_done)) } }
         }
     }
 }

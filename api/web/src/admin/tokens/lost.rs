@@ -112,7 +112,7 @@ async fn tokens_of_owners(call: &Call, shown: &[TokenRow]) -> Result<Vec<TokenRo
     tokens.sort_by_key(|token| {
         let is_elsewhere = shown.iter().all(|other| other.realms != token.realms);
         let kind = TokenTypeLabel::of(token);
-        let is_passkey = kind.icon == Icon::Fingerprint;
+        let is_passkey = kind.icon == Icon::FINGERPRINT;
         (token.state == TokenState::Pending, is_elsewhere, is_passkey, !kind.shows_codes, !token.active)
     });
     Ok(tokens)
@@ -124,7 +124,7 @@ fn suggestion(shown: &[TokenRow], tokens: &[TokenRow]) -> Vec<String> {
     let fits_phone = |token: &&TokenRow| {
         (matches!(
             TokenTypeLabel::of(token).icon,
-            Icon::Phone | Icon::Message | Icon::Fingerprint | Icon::Token
+            Icon::PHONE | Icon::MESSAGE | Icon::FINGERPRINT | Icon::TOKEN
         ) || matches!(token.token_type, "remote" | "radius"))
             && !token.is_lost()
             && token.state != TokenState::Pending

@@ -50,10 +50,10 @@ impl TokensPage<'_> {
                         div.buttons {
                             (button("", "/manage/undo", None, self.ctx.say(msg::common_recent_changes)))
                             @if self.ctx.has_right("admin/import") {
-                                (button("", "/manage/tokens/import", Some(Icon::Import), self.ctx.say(msg::common_import)))
+                                (button("", "/manage/tokens/import", Some(Icon::IMPORT), self.ctx.say(msg::common_import)))
                             }
                             @if self.ctx.may_enroll() {
-                                (button(if self.ctx.needs_resolver() { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), self.ctx.say(msg::common_new_token)))
+                                (button(if self.ctx.needs_resolver() { "" } else { "main" }, "/manage/tokens/new", Some(Icon::PLUS), self.ctx.say(msg::common_new_token)))
                             }
                         }
                     }
@@ -93,7 +93,7 @@ impl TokensPage<'_> {
                 ul.people aria-label=(self.ctx.say(msg::common_users)) {
                     @for user in users.iter().take(MAX_LISTED_USERS) {
                         li { a href=(user_url(user.realm.as_str(), &user.entry.login)) {
-                            (Icon::People) b { (entry_name(&user.entry)) } " " span.soft { (user.entry.login) "@" (user.realm) }
+                            (Icon::PEOPLE) b { (entry_name(&user.entry)) } " " span.soft { (user.entry.login) "@" (user.realm) }
                         } }
                     }
                 }
@@ -273,7 +273,7 @@ pub(crate) fn search(
     html! {
         form.filters role="search" action=(address) data-live="found" {
             div.search {
-                (Icon::Search)
+                (Icon::SEARCH)
                 input.input type="search" name="q" value=(query) aria-label=(language.say(msg::common_search)) placeholder=(hint)
                     autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[has_focus && query.is_empty()];
                 kbd aria-hidden="true" { "/" }

@@ -86,7 +86,7 @@ impl UserPage<'_> {
             "/manage/tokens/new?user={}",
             url_encode(&format!("{}@{}", self.diagnosis.login, self.realm))
         );
-        button(class, &url, Some(Icon::Plus), self.ctx.say(msg::common_new_token))
+        button(class, &url, Some(Icon::PLUS), self.ctx.say(msg::common_new_token))
     }
 
     pub(crate) fn render(&self) -> Html {
@@ -201,7 +201,7 @@ impl UserPage<'_> {
                 } @else if item.state == TokenState::Disabled && self.permissions.has("admin/enable") {
                     (self.token_action_button("", item, "enable", self.ctx.say(msg::common_enable)))
                 }
-                a.button.round href=(url) aria-label=(say!(self.ctx.language, user_details_for_serial, serial = item.serial)) { (Icon::More) }
+                a.button.round href=(url) aria-label=(say!(self.ctx.language, user_details_for_serial, serial = item.serial)) { (Icon::MORE) }
             }
         }
     }
