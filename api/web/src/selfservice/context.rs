@@ -8,7 +8,7 @@ use tessera_core::decide::selfservice::account::{Account, OwnToken, ShowAccount}
 use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
 use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
-use tessera_texts::Language;
+use tessera_texts::{Language, msg};
 
 use super::form_error::FormError;
 use super::layout::{HOME, PortalLayout, PortalPage, Viewer};
@@ -122,10 +122,10 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
         | Refusal::OtherFactorRequired(_)
         | Refusal::NotAllowed(_) => Err(failure),
         Refusal::Unavailable(_) => Ok(FormError::Outage),
-        Refusal::InvalidPin(_) => Ok(FormError::InvalidPin),
-        Refusal::QuotaExceeded(_) => Ok(FormError::RateLimited),
+        Refusal::InvalidPin(_) => Ok(FormError::Message(msg::portal_pin_does_not_meet)),
+        Refusal::QuotaExceeded(_) => Ok(FormError::Message(msg::portal_too_many_requests_or)),
         Refusal::TooManyTokens(_) | Refusal::TooManyTokensOfType(_) | Refusal::RealmFull(_) => {
-            Ok(FormError::TooManyTokens)
+            Ok(FormError::Message(msg::portal_cannot_add_any_more))
         }
         _ => Ok(FormError::Other(refusal.into())),
     }

@@ -160,7 +160,7 @@ async fn claim_token(mut call: Call) -> Result<Reply, Failure> {
         Err(Failure::Refused {
             refusal: Refusal::UnknownSerial(_) | Refusal::TokenInOtherRealm | Refusal::TokenAlreadyAssigned,
             ..
-        }) => FormError::TokenUnavailable,
+        }) => FormError::Message(msg::portal_no_available_token_matches),
         Err(failure) => form_error(failure)?,
     };
     form(&call, "stock", Some(problem)).await

@@ -54,7 +54,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     portal.require_recent_mfa()?;
     let [pin, confirmation] = ["pin", "again"].map(|name| call.params.take_secret(name).unwrap_or_default());
     let problem = match form_action(&call).as_str() {
-        "pin" if pin != confirmation => Some(FormError::PinMismatch),
+        "pin" if pin != confirmation => Some(FormError::Message(msg::portal_pins_do_not_match)),
         "pin" => {
             let request = ChangeToken { serial: None, change: Change::AllPins(pin) };
             match call.run_in_session("setpin", request).await {

@@ -66,15 +66,15 @@ pub(crate) async fn run_step(
     };
     let (step, mut error) = match (action, otp) {
         ("ask", _) if token.is_some_and(|token| token.needs_challenge() && !token.needs_pin) => {
-            (Some(VerifyStep::Challenge), FormError::ChallengeFailed)
+            (Some(VerifyStep::Challenge), FormError::Message(msg::portal_we_could_not_reach))
         }
-        ("answer", Some(otp)) => (
-            Some(VerifyStep::Answer(otp)),
-            if is_passkey { FormError::Passkey } else { FormError::WrongCode },
-        ),
+        ("answer", Some(otp)) if is_passkey => {
+            (Some(VerifyStep::Answer(otp)), FormError::Message(msg::portal_passkey_not_accepted_try))
+        }
+        ("answer", Some(otp)) => (Some(VerifyStep::Answer(otp)), FormError::WrongCode),
         ("answer", None) if transaction.is_some() => (
             poll().await?.0.phone_has_responded.then_some(VerifyStep::CollectPhoneResponse),
-            FormError::Pending,
+            FormError::Message(msg::portal_phone_not_responded_yet),
         ),
         _ => return Ok(Step::Prompt(None, None)),
     };
@@ -116,7 +116,7 @@ pub(crate) async fn run_step(
             }),
             Some(error),
         ),
-        None => Step::Prompt(None, Some(FormError::ChallengeClosed)),
+        None => Step::Prompt(None, Some(FormError::Message(msg::portal_request_declined_or_expired))),
     })
 }
 

@@ -63,7 +63,7 @@ pub(crate) async fn lost_phone(call: Call) -> Result<Reply, Failure> {
     // A form that is sent twice finds its methods blocked.
     let is_done = call.params.is_set("done") || !selected(&call, &lost).is_empty();
     if lost.is_empty() || !(is_done || methods.is_empty()) {
-        let error = is_submitted.then_some(&FormError::NothingSelected);
+        let error = is_submitted.then_some(&FormError::Message(msg::portal_select_at_least_one));
         return Ok(portal.page(&call, &lost_phone_page(portal.viewer(), &methods, error)));
     }
     let account = &portal.account;
@@ -81,7 +81,7 @@ pub(crate) async fn new_phone(mut call: Call) -> Result<Reply, Failure> {
     require_allowed(!methods.is_empty())?;
     portal.require_recent_mfa()?;
     let (action, chosen) = (form_action(&call), selected(&call, &methods));
-    let error = (!action.is_empty()).then_some(&FormError::NothingSelected);
+    let error = (!action.is_empty()).then_some(&FormError::Message(msg::portal_select_at_least_one));
     let content = match (chosen.first(), action.as_str()) {
         // An app reaches the new phone through its QR code, but a passkey stays on the device that shows this page.
         (Some(first), "begin" | "") if first.token_type == TokenType::Fido2.name() => {
@@ -126,7 +126,7 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
         portal.viewer(),
         &portal.token_cards(&call, &can_drift),
         second_factor::common_otp_length(&tokens),
-        is_submitted.then_some(&FormError::ResyncFailed),
+        is_submitted.then_some(&FormError::Message(msg::portal_these_codes_do_not)),
     );
     let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
     Ok(portal.page(&call, &content).outcome(outcome))

@@ -11,6 +11,7 @@ use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
 use tessera_core::record::{SessionStage, TokenType};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::EnrollmentDetail;
+use tessera_texts::msg;
 
 use super::application_exit::proceed;
 use super::context::{PortalContext, form_action, form_error, redirect_home};
@@ -57,7 +58,9 @@ pub(crate) async fn continue_setup(
     action: &str,
 ) -> Result<Reply, Failure> {
     let step = match action {
-        "ask" if is_unpaired(token) => Step::Prompt(None, Some(FormError::Pending)),
+        "ask" if is_unpaired(token) => {
+            Step::Prompt(None, Some(FormError::Message(msg::portal_phone_not_responded_yet)))
+        }
         _ => {
             let otp = call.params.take_secret("otp");
             run_step(call, &portal.flow, (VerifyPurpose::Test, action, otp), Some(token)).await?

@@ -32,7 +32,7 @@ use crate::oidc::SignInView;
 use crate::selfservice::application_exit::{leave, proceed};
 use crate::selfservice::context::{PortalContext, next_url};
 use crate::selfservice::enroll;
-use crate::selfservice::form_error::FormError;
+use crate::selfservice::form_error::{FormError, restriction_text};
 use crate::selfservice::layout::{HOME, PortalLayout, PortalPage, Viewer};
 use crate::selfservice::verify_token::READY;
 
@@ -48,7 +48,8 @@ pub(crate) async fn authorize(call: Call) -> Result<Reply, Failure> {
         // A browser sends the cookie with another site's GET, but not with its POST.
         return Ok(see_other(&flow.url("authorize")));
     }
-    let error = call.params.is_set("expired").then_some(FormError::SignInExpired);
+    let error =
+        call.params.is_set("expired").then_some(FormError::Message(msg::portal_sign_in_expired_start));
     match call.run(Authorize { request, is_confirmed }).await? {
         Ok(sign_in) => Ok(application_form(&call, &flow, &sign_in, error.as_ref())),
         Err(exit) => leave(&call, exit).await,
@@ -63,7 +64,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     if is_admin && call.params.non_empty("proof").is_some() {
         return match second_step::run(&mut call, &flow).await {
             Err(Failure::Refused { refusal: Refusal::NoSession, .. }) => {
-                form(&call, &flow, Some(&FormError::SignInExpired)).await
+                form(&call, &flow, Some(&FormError::Message(msg::portal_sign_in_expired_start))).await
             }
             result => result,
         };
@@ -95,23 +96,23 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
 /// Tells an administrator who was redirected here that their session has ended.
 fn signed_out_notice(call: &Call) -> Option<FormError> {
     if call.params.has("unsaved") {
-        return Some(FormError::SignedOutOnSubmit);
+        return Some(FormError::Message(msg::portal_been_signed_out_so));
     }
     (call.page_request.was_signed_in && call.params.has("next") && call.browser_sessions().admin.is_none())
-        .then_some(FormError::SignedOut)
+        .then_some(FormError::Message(msg::portal_been_signed_out_sign))
 }
 
 /// Tells a user who was redirected here from a page of the portal what has ended.
 fn portal_notice(call: &Call) -> Option<FormError> {
     let had_session = call.user_cookie.is_some() && call.page_request.area == Area::Portal;
     let page = call.params.text("next").filter(|_| had_session)?;
-    Some(match page {
-        READY => FormError::InvitationEnded,
+    Some(FormError::Message(match page {
+        READY => msg::portal_time_for_getting_recovery,
         _ if page.starts_with("/selfservice/try/") || page.starts_with("/selfservice/link") => {
-            FormError::SetupEnded
+            msg::portal_setup_expired_or_continued
         }
-        _ => FormError::SignedOut,
-    })
+        _ => msg::portal_been_signed_out_sign,
+    }))
 }
 
 fn take_credentials(params: &mut Params) -> Credentials {
@@ -130,13 +131,16 @@ fn take_credentials(params: &mut Params) -> Credentials {
 }
 
 const fn explain(failure: SignInFailure, is_passkey: bool) -> FormError {
-    match failure {
-        SignInFailure::Undisclosed | SignInFailure::NoAccess if is_passkey => FormError::Passkey,
-        SignInFailure::Undisclosed | SignInFailure::NoAccess => FormError::Credentials,
-        SignInFailure::PasswordNeeded => FormError::PasswordNeeded,
-        SignInFailure::Restricted(restriction) => FormError::Restricted(restriction),
-        SignInFailure::Unavailable => FormError::Outage,
-    }
+    FormError::Message(match failure {
+        SignInFailure::Undisclosed | SignInFailure::NoAccess if is_passkey => {
+            msg::portal_passkey_not_accepted_try
+        }
+        // The page does not reveal whether the username, the password or the code is wrong.
+        SignInFailure::Undisclosed | SignInFailure::NoAccess => msg::portal_sign_in_failed_check,
+        SignInFailure::PasswordNeeded => msg::portal_first_time_enter_username,
+        SignInFailure::Restricted(restriction) => restriction_text(restriction),
+        SignInFailure::Unavailable => return FormError::Outage,
+    })
 }
 
 async fn enter_portal(call: &mut Call, credentials: Credentials) -> Result<Attempt, Failure> {
@@ -204,7 +208,9 @@ async fn enter_administration(call: &Call, next: &str, credentials: Credentials)
             return Ok(Err(FormError::Outage));
         }
         // An unknown username, an ambiguous username and a wrong password all get the same response.
-        Ok(AdminLoginResult::Rejected) | Err(Failure::Refused { .. }) => return Ok(Err(FormError::Password)),
+        Ok(AdminLoginResult::Rejected) | Err(Failure::Refused { .. }) => {
+            return Ok(Err(FormError::Message(msg::portal_incorrect_username_or_password)));
+        }
         Err(other) => return Err(other),
     };
     let claims = claims_of(&call.shared.node, &admin)?;
@@ -212,10 +218,10 @@ async fn enter_administration(call: &Call, next: &str, credentials: Credentials)
     match call.run_as_action(ADMIN_AUDIT_ACTION, request).await? {
         SecondFactorResult::NotNeeded(_) => return Ok(Ok(start_admin_session(call, &claims, next).await?)),
         SecondFactorResult::Unavailable => return Ok(Err(FormError::Outage)),
-        SecondFactorResult::NoToken => return Ok(Err(FormError::NoAdminToken)),
+        SecondFactorResult::NoToken => return Ok(Err(FormError::Message(msg::portal_need_token_sign_in))),
         // No OTP was sent.
         SecondFactorResult::Rejected | SecondFactorResult::Accepted(..) => {
-            return Ok(Err(FormError::Password));
+            return Ok(Err(FormError::Message(msg::portal_incorrect_username_or_password)));
         }
         SecondFactorResult::Needed { .. } => {}
     }

@@ -4,6 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::usage::limits::UnusableReason;
 use tessera_core::record::{SessionStage, TokenType};
+use tessera_texts::msg;
 
 use super::view::MfaStep;
 use crate::flow::Flow;
@@ -61,8 +62,12 @@ pub(super) fn mfa_step<'a>(
     let is_about_pin = form.as_ref().is_some_and(|form| form.input.asks_for_pin());
     let is_recovery_code = matches!(code_tokens.as_slice(), [only] if only.codes_left.is_some());
     let error = match error {
-        Some(FormError::WrongCode) if is_about_pin => Some(FormError::WrongPinOrCode),
-        Some(FormError::WrongCode) if is_recovery_code => Some(FormError::WrongRecoveryCode),
+        Some(FormError::WrongCode) if is_about_pin => {
+            Some(FormError::Message(msg::portal_incorrect_pin_or_code))
+        }
+        Some(FormError::WrongCode) if is_recovery_code => {
+            Some(FormError::Message(msg::portal_recovery_code_incorrect_or))
+        }
         other => other,
     };
     MfaStep {

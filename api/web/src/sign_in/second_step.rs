@@ -47,8 +47,9 @@ pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
 /// Shows the page, or runs the action that one of its forms has sent.
 pub(super) async fn run(call: &mut Call, flow: &Flow) -> Result<Reply, Failure> {
     if !call.page_request.is_post {
-        return page(call, flow, None, call.params.is_set("outdated").then_some(FormError::OutdatedForm))
-            .await;
+        let error =
+            call.params.is_set("outdated").then_some(FormError::Message(msg::portal_page_out_date_for));
+        return page(call, flow, None, error).await;
     }
     let portal = PortalContext::load(call, flow, SessionStage::Password).await?;
     let chosen =
