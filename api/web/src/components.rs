@@ -22,8 +22,8 @@ pub(crate) use tessera_core::text::percent::url_encode;
 pub(crate) use self::breadcrumbs::breadcrumbs;
 pub(crate) use self::form::{
     Form, alert, button, cancel_button, checkbox, copyable_secret, dialog_buttons, dropdown, extract_refusal,
-    field, form_problem, hidden_input, password_input, problem_text, refusal_of, text, user_realms,
-    verbatim_input,
+    field, form_problem, hidden_input, password_input, problem_text, refusal_of, search_input, secret_field,
+    select_field, text, text_field, user_realms, verbatim_input,
 };
 pub(crate) use self::group_picker::GroupPicker;
 pub(crate) use self::icon::Icon;

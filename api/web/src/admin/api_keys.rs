@@ -19,8 +19,8 @@ use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
 use crate::admin::settings::view::Tab;
 use crate::components::{
-    Icon, Note, StatusStyle, Tone, alert, button, checkbox, copyable_secret, dialog_buttons, dropdown, field,
-    form_problem, hidden_input, url_encode,
+    Icon, Note, StatusStyle, Tone, alert, button, checkbox, copyable_secret, dialog_buttons, field,
+    form_problem, hidden_input, select_field, url_encode,
 };
 use crate::layout::Section;
 
@@ -205,7 +205,7 @@ fn create_dialog(ctx: &AdminContext, params: &Params, problem: Option<&str>) -> 
             }
         }
         (checkbox("read", "1", params.has("read"), ctx.say(msg::api_key_read_only)))
-        (field("days", ctx.say(msg::api_key_valid_for), "", None, &dropdown("days", &lifetimes, params.text("days").unwrap_or(DEFAULT_LIFETIME_DAYS))))
+        (select_field("days", ctx.say(msg::api_key_valid_for), &lifetimes, params.text("days").unwrap_or(DEFAULT_LIFETIME_DAYS)))
         (dialog_buttons(ctx.language, "main", "create", ctx.say(msg::api_key_create_key), PAGE))
     };
     ctx.form(PAGE).wrap("question card ask", &content)

@@ -17,7 +17,7 @@ use crate::admin::tokens::row::{full_name, user_url};
 use crate::admin::tokens::view::add_resolver_prompt;
 use crate::components::pager::{Pager, page_number};
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Icon, Note, StatusStyle, Tone, button, url_encode};
+use crate::components::{Icon, Note, StatusStyle, Tone, button, search_input, url_encode};
 use crate::layout::Section;
 
 const ROWS_PER_PAGE: u16 = 20;
@@ -148,13 +148,7 @@ impl UsersPage<'_> {
         let has_filters = self.realms.len() > 1 || !self.found.groups.is_empty() || !group.is_empty();
         html! {
             form #user-filter .filters role="search" action="/manage/users" data-live="found" {
-                div.search {
-                    (Icon::SEARCH)
-                    input.input type="search" name="q" value=(search) aria-label=(self.ctx.say(msg::common_search))
-                        placeholder=(self.ctx.say(msg::user_name_username_or_email)) maxlength="500"
-                        autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[search.is_empty()];
-                    kbd aria-hidden="true" { "/" }
-                }
+                div.search { (search_input(self.ctx.language, Some(search), self.ctx.say(msg::user_name_username_or_email), Some(500), search.is_empty())) }
                 @if self.realms.len() > 1 {
                     select.input name="realm" aria-label=(self.ctx.say(msg::common_realm)) {
                         option value="" { (self.ctx.say(msg::common_all_realms)) }

@@ -68,6 +68,38 @@ pub(crate) fn field(name: &str, label: &str, help: &str, problem: Option<&str>, 
     }
 }
 
+/// Renders a labelled [`dropdown`].
+pub(crate) fn select_field(name: &str, label: &str, options: &[(&str, &str)], chosen: &str) -> Html {
+    field(name, label, "", None, &dropdown(name, options, chosen))
+}
+
+/// Renders a labelled text input.
+pub(crate) fn text_field(name: &str, label: &str, help: &str, value: &str) -> Html {
+    field(name, label, help, None, &text(name, "text", value))
+}
+
+/// Renders a labelled input for a secret that is not an account's password.
+pub(crate) fn secret_field(name: &str, label: &str, help: &str) -> Html {
+    let input = html! { input.input type="password" name=(name) id=(name) autocomplete="off"; };
+    field(name, label, help, None, &input)
+}
+
+/// Renders a search field. Without a `query`, it has no value.
+pub(crate) fn search_input(
+    language: Language,
+    query: Option<&str>,
+    hint: &str,
+    length_max: Option<u32>,
+    has_focus: bool,
+) -> Html {
+    html! {
+        (Icon::SEARCH)
+        input.input type="search" name="q" value=[query] aria-label=(language.say(msg::common_search)) placeholder=(hint)
+            maxlength=[length_max] autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[has_focus];
+        kbd aria-hidden="true" { "/" }
+    }
+}
+
 /// Formats a refusal for display in a form, without the API's error codes and parameter syntax.
 pub(crate) fn problem_text(language: Language, refusal: &Refusal) -> String {
     let mut text = if let Refusal::InvalidParameter { name, problem }

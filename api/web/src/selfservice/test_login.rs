@@ -17,7 +17,7 @@ use tessera_core::state::StateRead as _;
 use tessera_texts::msg;
 
 use super::layout::{PortalLayout, PortalPage, Viewer};
-use crate::components::{Note, Tone, field, hidden_input, text};
+use crate::components::{Note, Tone, field, hidden_input, text, text_field};
 use crate::flow::Flow;
 
 /// LinOTP's test pages. All but the first three ask for the PIN and issue a challenge.
@@ -142,10 +142,10 @@ fn render(
                 @if !message.is_empty() && code != Some(message) { p { (message) } }
                 (secret("pass", viewer.say(msg::common_response)))
             } @else {
-                (field("user", viewer.say(msg::common_username), "", None, &text("user", "text", user)))
+                (text_field("user", viewer.say(msg::common_username), "", user))
                 (secret("pass", if has_separate_pin_field || accepts_challenge_data { viewer.say(msg::common_pin) } else { viewer.say(msg::portal_pin_and_code) }))
                 @if has_separate_pin_field { (secret("otp", viewer.say(msg::common_code))) }
-                @if accepts_challenge_data { (field("data", viewer.say(msg::portal_challenge_data), "", None, &text("data", "text", ""))) }
+                @if accepts_challenge_data { (text_field("data", viewer.say(msg::portal_challenge_data), "", "")) }
             }
             button.button.main.wide { (viewer.say(msg::portal_check)) }
         }

@@ -5,7 +5,7 @@ use serde_json::json;
 use tessera_core::decide::login::passkey::PasskeyChallenge;
 use tessera_texts::{msg, say};
 
-use crate::components::{Icon, dropdown, field, hidden_input};
+use crate::components::{Icon, field, hidden_input, select_field};
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::{HOME, PortalPage, Viewer, invitation_note};
 use crate::selfservice::second_factor::{FactorForm, passkey_errors};
@@ -49,7 +49,7 @@ impl PasswordStep<'_> {
                         (field("otp", viewer.say(msg::common_code), viewer.say(msg::sign_in_leave_empty_use_another), None,
                             &html! { input.input #otp name="otp" autocomplete="one-time-code" aria-describedby="otp-help"; }))
                     }
-                    @if realms.len() > 1 { (field("realm", viewer.say(msg::sign_in_realm), "", None, &dropdown("realm", &realms, self.realm))) }
+                    @if realms.len() > 1 { (select_field("realm", viewer.say(msg::sign_in_realm), &realms, self.realm)) }
                     button.button.main.wide { (viewer.say(msg::sign_in_sign_in)) }
                 }
                 @if let Some((request, transaction)) = passkey {

@@ -10,7 +10,7 @@ use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 use tessera_texts::{Label, Language, msg};
 
 use crate::components::role::role_label;
-use crate::components::{GroupPicker, checkbox, dropdown, field, text};
+use crate::components::{GroupPicker, checkbox, field, select_field, text, text_field};
 
 const ALL_REALMS: &str = "*";
 
@@ -94,11 +94,10 @@ impl RoleForm {
             self.available_resolvers.iter().map(|name| (&**name, &**name)).collect();
         let alternative = language.say(msg::admin_for_single_user_instead);
         html! {
-            (field("resolver", language.say(msg::admin_resolver), "", None, &dropdown("resolver", &options, resolver.as_deref().unwrap_or_default())))
+            (select_field("resolver", language.say(msg::admin_resolver), &options, resolver.as_deref().unwrap_or_default()))
             (field("group", language.say(msg::common_group), "", None,
                 &self.groups.input(language, "group", group.as_deref().unwrap_or_default())))
-            (field("username", language.say(msg::common_username), alternative, None,
-                &text("username", "text", username.as_deref().unwrap_or_default())))
+            (text_field("username", language.say(msg::common_username), alternative, username.as_deref().unwrap_or_default()))
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::admin::context::AdminContext;
 use crate::components::audit_event::{EventKind, method_label};
 use crate::components::pager::Pager;
 use crate::components::timestamp::{RelativeDay, format_absolute};
-use crate::components::{Icon, StatusStyle, Timestamp, dropdown, url_encode};
+use crate::components::{StatusStyle, Timestamp, dropdown, search_input, url_encode};
 
 /// Entries further apart than this are never collapsed.
 const MAX_GAP_SECONDS: u64 = 600;
@@ -136,13 +136,7 @@ impl AuditPage<'_> {
         };
         html! {
             form.filters.seek #seek role="search" action="/manage/audit" data-live="found" {
-                div.search {
-                    (Icon::SEARCH)
-                    input.input type="search" name="q" value=(text) aria-label=(self.ctx.say(msg::common_search))
-                        placeholder=(self.ctx.say(msg::audit_username_serial_ip_address))
-                        autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[text.is_empty()];
-                    kbd aria-hidden="true" { "/" }
-                }
+                div.search { (search_input(self.ctx.language, Some(text), self.ctx.say(msg::audit_username_serial_ip_address), None, text.is_empty())) }
                 label.span {
                     span.hidden { (self.ctx.say(msg::common_time)) }
                     (dropdown("time", &time_options, time.name()))

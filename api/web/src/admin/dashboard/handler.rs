@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures::future::OptionFuture;
-use maud::{Html, html};
+use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
@@ -19,7 +19,7 @@ use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::system::setup_checklist::SetupProgress;
 use tessera_core::decision::Refusal;
 use tessera_core::settings::branding::HIDE_CHECKLIST_KEY;
-use tessera_texts::{Language, msg, text};
+use tessera_texts::{msg, text};
 
 use super::checklist::Checklist;
 use super::health::{Services, findings_card};
@@ -30,7 +30,7 @@ use super::{applications, enrollment};
 use crate::admin::applications::url as application_url;
 use crate::admin::context::AdminContext;
 use crate::components::loaded::{FULL_TIMEOUT, Loaded, load, loading_timeout};
-use crate::components::{Icon, button};
+use crate::components::{Icon, button, search_input};
 use crate::layout::Section;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
@@ -57,7 +57,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         div.work.dashboard {
             div.head {
                 h1 { (Section::Dashboard.name(ctx.language)) }
-                @if token_types.is_some() { (search_form(ctx.language)) }
+                @if token_types.is_some() {
+                    form.search role="search" action=(Section::Tokens.url()) {
+                        (search_input(ctx.language, None, ctx.say(msg::common_name_serial_or_current), None, true))
+                    }
+                }
                 @if ctx.has_right("admin/import") { (button("", "/manage/tokens/import", Some(Icon::IMPORT), ctx.say(msg::common_import))) }
                 @if ctx.may_enroll() { (button("main", "/manage/tokens/new", Some(Icon::PLUS), ctx.say(msg::common_new_token))) }
             }
@@ -151,16 +155,4 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
         ),
         ctx,
     })
-}
-
-fn search_form(language: Language) -> Html {
-    html! {
-        form.search role="search" action=(Section::Tokens.url()) {
-            (Icon::SEARCH)
-            input.input type="search" name="q" aria-label=(language.say(msg::common_search))
-                placeholder=(language.say(msg::common_name_serial_or_current))
-                autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
-            kbd aria-hidden="true" { "/" }
-        }
-    }
 }

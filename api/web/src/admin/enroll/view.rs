@@ -8,7 +8,9 @@ use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::components::token::format_secret;
-use crate::components::{Icon, alert, authenticator, dropdown, field, hidden_input, text, url_encode};
+use crate::components::{
+    Icon, alert, authenticator, field, hidden_input, secret_field, select_field, text, text_field, url_encode,
+};
 
 named_enum! {
     /// In display order. The name is that of the token type, or `stock` for assigning an existing token.
@@ -165,8 +167,8 @@ impl EnrollForm<'_> {
                     } @else {
                         summary { (self.ctx.say(msg::enroll_description_and_serial)) }
                     }
-                    (field("description", self.ctx.say(msg::common_description), self.ctx.say(msg::enroll_for_example_iphone), None, &text("description", "text", "")))
-                    (field("serial", self.ctx.say(msg::common_serial), "", None, &text("serial", "text", self.serial)))
+                    (text_field("description", self.ctx.say(msg::common_description), self.ctx.say(msg::enroll_for_example_iphone), ""))
+                    (text_field("serial", self.ctx.say(msg::common_serial), "", self.serial))
                 }
             }
             div.buttons {
@@ -188,7 +190,7 @@ impl EnrollForm<'_> {
             div.pair {
                 (field("user", self.ctx.say(msg::common_username), self.ctx.say(msg::enroll_leave_empty_create_unassigned), None,
                     &html! { input.input name="user" id="user" autocomplete="off" autocapitalize="none" spellcheck="false" autofocus; }))
-                (field("realm", self.ctx.say(msg::common_realm), "", None, &dropdown("realm", &realms, self.realm)))
+                (select_field("realm", self.ctx.say(msg::common_realm), &realms, self.realm))
             }
         }
     }
@@ -255,15 +257,6 @@ impl EnrollForm<'_> {
     }
 }
 
-fn text_field(name: &str, label: &str, help: &str, value: &str) -> Html {
-    field(name, label, help, None, &text(name, "text", value))
-}
-
-fn secret_field(name: &str, label: &str, help: &str) -> Html {
-    let input = html! { input.input type="password" name=(name) id=(name) autocomplete="off"; };
-    field(name, label, help, None, &input)
-}
-
 /// Renders the advanced options: entering an existing seed and choosing the OTP format.
 fn advanced_options(language: Language, is_time_based: bool) -> Html {
     let default_label = language.say(msg::common_default);
@@ -273,13 +266,11 @@ fn advanced_options(language: Language, is_time_based: bool) -> Html {
             (secret_field("otpkey", language.say(msg::enroll_seed),
                 language.say(msg::enroll_hexadecimal_leave_empty_generate)))
             div.pair {
-                (field("otplen", language.say(msg::common_code_length), "", None,
-                    &dropdown("otplen", &[("", default_label), ("6", "6"), ("8", "8")], "")))
-                (field("hashlib", language.say(msg::enroll_hash), "", None,
-                    &dropdown("hashlib", &[("", default_label), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], "")))
+                (select_field("otplen", language.say(msg::common_code_length), &[("", default_label), ("6", "6"), ("8", "8")], ""))
+                (select_field("hashlib", language.say(msg::enroll_hash),
+                    &[("", default_label), ("sha1", "SHA-1"), ("sha256", "SHA-256"), ("sha512", "SHA-512")], ""))
                 @if is_time_based {
-                    (field("timeStep", language.say(msg::common_time_step_seconds), "", None,
-                        &dropdown("timeStep", &[("", default_label), ("30", "30"), ("60", "60")], "")))
+                    (select_field("timeStep", language.say(msg::common_time_step_seconds), &[("", default_label), ("30", "30"), ("60", "60")], ""))
                 }
             }
             p.soft { (authenticator::parameter_warning(language)) }

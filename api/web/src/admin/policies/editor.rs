@@ -21,8 +21,8 @@ use super::{NEW_POLICY_PATH, lost_rights};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::switch_value;
 use crate::components::{
-    GroupPicker, Icon, Note, Tone, alert, authenticator, button, dropdown, field, hidden_input, impact, text,
-    url_encode, user_realms,
+    GroupPicker, Icon, Note, Tone, alert, authenticator, button, dropdown, field, hidden_input, impact,
+    select_field, text, url_encode, user_realms,
 };
 
 /// A concurrent change by another administrator.
@@ -332,7 +332,7 @@ impl Editor<'_> {
             (raw_field("realm", say(msg::policy_comma_separated_realms_use), &PolicyField::Realm, realm))
             (raw_field("client", say(msg::policy_comma_separated_ip_addresses), &PolicyField::Client, client))
             (raw_field("time", say(msg::policy_minute_hour_day_month_weekday), &PolicyField::Time, time))
-            (field("t.active", "active", "", None, &dropdown("t.active", &[("True", "True"), ("False", "False")], active)))
+            (select_field("t.active", "active", &[("True", "True"), ("False", "False")], active))
             @for (name, value) in originals { (hidden_input(&format!("s.{name}"), value)) }
         }
     }

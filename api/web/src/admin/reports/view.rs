@@ -10,7 +10,7 @@ use tessera_texts::{Label, Language, msg, say};
 use crate::admin::context::AdminContext;
 use crate::components::timestamp::RelativeDay;
 use crate::components::{
-    Icon, Note, Timestamp, Tone, alert, button, dialog_buttons, dropdown, field, text, url_encode,
+    Icon, Note, Timestamp, Tone, alert, button, dialog_buttons, field, select_field, text, url_encode,
 };
 
 /// The dashboard's "Users with a token".
@@ -197,7 +197,7 @@ impl TrendSection<'_> {
         let states = STATES.map(|(name, text)| (name, self.ctx.say(text)));
         html! {
             form.period action=(PAGE) {
-                (field("status", self.ctx.say(msg::report_metric), "", None, &dropdown("status", &states, self.status)))
+                (select_field("status", self.ctx.say(msg::report_metric), &states, self.status))
                 (field("from", self.ctx.say(msg::common_from), "", None, &text("from", "date", &from)))
                 (field("to", self.ctx.say(msg::report_to), "", None, &text("to", "date", &to)))
                 button.button { (self.ctx.say(msg::report_show)) }

@@ -26,8 +26,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
 use crate::components::{
-    Icon, Tone, breadcrumbs, button, cancel_button, dialog_buttons, dropdown, extract_refusal, field,
-    url_encode,
+    Icon, Tone, breadcrumbs, button, cancel_button, dialog_buttons, extract_refusal, select_field, url_encode,
 };
 use crate::layout::{Notice, Section};
 
@@ -199,7 +198,7 @@ fn transfer_dialog(ctx: &AdminContext, name: &str, targets: &[String], replaces:
     };
     let options: Vec<_> = targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
     let content = html! {
-        (field("to", ctx.say(label), "", None, &dropdown("to", &options, "")))
+        (select_field("to", ctx.say(label), &options, ""))
         (dialog_buttons(ctx.language, "main", action, ctx.say(verb), &resolver_url(name)))
     };
     render_dialog(ctx, name, ctx.say(title), text, &content)

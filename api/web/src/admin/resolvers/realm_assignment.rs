@@ -15,7 +15,7 @@ use super::test_result::TestResult;
 use super::view::{ResolverType, resolver_url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::{alert, button, dropdown, extract_refusal, field, text};
+use crate::components::{alert, button, dropdown, extract_refusal, field, text, text_field};
 
 /// Suggested name for the first realm.
 const SUGGESTED_FIRST_REALM: &str = "users";
@@ -54,14 +54,12 @@ impl NameAndRealm {
                         language.say(msg::resolver_realm_groups_users_who),
                         None, &dropdown("realm", &all, &self.realm)))
                     div.new-realm {
-                        (field("new_realm", language.say(msg::resolver_name_new_realm),
-                            language.say(msg::resolver_for_example_office), None, &text("new_realm", "text", &self.new_realm)))
+                        (text_field("new_realm", language.say(msg::resolver_name_new_realm),
+                            language.say(msg::resolver_for_example_office), &self.new_realm))
                     }
                 }
             }
-            (field("name", language.say(msg::resolver_resolver_name),
-                language.say(msg::resolver_at_least_four_letters),
-                None, &text("name", "text", &self.name)))
+            (text_field("name", language.say(msg::resolver_resolver_name), language.say(msg::resolver_at_least_four_letters), &self.name))
         }
     }
 }

@@ -23,7 +23,7 @@ use super::view::{ResolverType, form_url, user_count};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::token_import::problems::{file_error, table_fields};
-use crate::components::{checkbox, dropdown, extract_refusal, field, hidden_input};
+use crate::components::{checkbox, extract_refusal, field, hidden_input, select_field};
 
 const SAMPLE_SIZE: usize = 5;
 const PASSWD_FIELDS: usize = 7;
@@ -71,7 +71,7 @@ pub(super) async fn handle_form(
             (checkbox("passwords_in_plaintext", "true", call.params.is_set("passwords_in_plaintext"), ctx.say(msg::resolver_passwords_in_plain_text)))
             details open[[encoding, columns, delimiter] != [""; 3]] {
                 summary { (ctx.say(msg::common_advanced_options)) }
-                (field("encoding", ctx.say(msg::common_file_encoding), "", None, &dropdown("encoding", &encodings, encoding)))
+                (select_field("encoding", ctx.say(msg::common_file_encoding), &encodings, encoding))
                 (table_fields(language, columns, delimiter))
             }
             (footer(language, preview.as_ref(), is_new.then_some(&placement), must_reselect_file))

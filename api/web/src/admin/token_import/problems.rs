@@ -5,7 +5,7 @@ use tessera_core::import::notes::{ImportNotes, ImportWarning};
 use tessera_core::import::{ImportError, ImportProblem};
 use tessera_texts::{Language, msg, say};
 
-use crate::components::{dropdown, field, text};
+use crate::components::{field, select_field, text_field};
 
 const MAX_LISTED_ERRORS: usize = 50;
 
@@ -65,8 +65,8 @@ pub(crate) fn table_fields(language: Language, columns: &str, delimiter: &str) -
         ("|", "|"),
     ];
     html! {
-        (field("columns", language.say(msg::import_columns), help, None, &text("columns", "text", columns)))
-        (field("delimiter", language.say(msg::import_delimiter), "", None, &dropdown("delimiter", &delimiters, delimiter)))
+        (text_field("columns", language.say(msg::import_columns), help, columns))
+        (select_field("delimiter", language.say(msg::import_delimiter), &delimiters, delimiter))
     }
 }
 

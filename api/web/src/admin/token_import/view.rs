@@ -14,7 +14,8 @@ use super::problems::{line_errors, notes, table_fields};
 use crate::admin::context::AdminContext;
 use crate::components::token::TokenTypeLabel;
 use crate::components::{
-    Icon, Note, Tone, alert, button, cancel_button, dropdown, field, hidden_input, text,
+    Icon, Note, Tone, alert, button, cancel_button, dropdown, field, hidden_input, secret_field,
+    select_field, text, text_field,
 };
 
 /// File formats, keyed by request parameter value.
@@ -155,32 +156,32 @@ impl Import<'_> {
             [("true", self.ctx.say(msg::common_enabled)), ("false", self.ctx.say(msg::common_disabled))];
         html! {
             div.pair {
-                (field("type", self.ctx.say(msg::import_format), "", None, &dropdown("type", &formats, format)))
-                (field("realm", self.ctx.say(msg::common_realm), "", None, &dropdown("realm", &realms, realm)))
-                (field("enable", self.ctx.say(msg::import_initial_status), "", None, &dropdown("enable", &states, if sent("enable") == "false" { "false" } else { "true" })))
+                (select_field("type", self.ctx.say(msg::import_format), &formats, format))
+                (select_field("realm", self.ctx.say(msg::common_realm), &realms, realm))
+                (select_field("enable", self.ctx.say(msg::import_initial_status), &states, if sent("enable") == "false" { "false" } else { "true" }))
                 @if format == "google-authenticator" {
-                    (field("user", self.ctx.say(msg::import_owners_username), "", None, &text("user", "text", sent("user"))))
+                    (text_field("user", self.ctx.say(msg::import_owners_username), "", sent("user")))
                 }
                 @if needs_table_options && Format::named(format).is_none_or(Format::is_table) {
                     (table_fields(self.ctx.language, columns, delimiter))
                 }
                 @if format == "duo-csv" {
                     @let unknown = ("", self.ctx.say(msg::import_not_specified));
-                    (field("tokentype", self.ctx.say(msg::common_token_type), "", None, &dropdown("tokentype", &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], sent("tokentype"))))
-                    (field("otplen", self.ctx.say(msg::import_digits), "", None, &dropdown("otplen", &[unknown, ("6", "6"), ("8", "8")], sent("otplen"))))
+                    (select_field("tokentype", self.ctx.say(msg::common_token_type), &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], sent("tokentype")))
+                    (select_field("otplen", self.ctx.say(msg::import_digits), &[unknown, ("6", "6"), ("8", "8")], sent("otplen")))
                 }
                 @if has_differences || update == "true" {
-                    (field("update", self.ctx.say(msg::import_existing_tokens_differ), "", None, &dropdown("update", &[
+                    (select_field("update", self.ctx.say(msg::import_existing_tokens_differ), &[
                         ("false", self.ctx.say(msg::import_keep)),
                         ("true", self.ctx.say(msg::import_replace_with_files_values)),
-                    ], update)))
+                    ], update))
                 }
                 @if has_owners {
-                    (field("owners", self.ctx.say(msg::import_users_in_file), "", None, &dropdown("owners", &[
+                    (select_field("owners", self.ctx.say(msg::import_users_in_file), &[
                         ("as-written", self.ctx.say(msg::import_assign_tokens)),
                         ("without-domain", self.ctx.say(msg::import_assign_tokens_ignoring_domain)),
                         ("ignored", self.ctx.say(msg::import_ignore_users_and_pins)),
-                    ], sent("owners"))))
+                    ], sent("owners")))
                 }
             }
             @if self.must_reselect_file {
@@ -210,16 +211,15 @@ fn drop_zone(language: Language) -> Html {
 
 /// Renders the PSKC password and key fields. They are outside the preview, which never contains secrets.
 fn encryption_fields(language: Language) -> Html {
-    let secret = |name: &str| html! { input.input type="password" name=(name) id=(name) autocomplete="off"; };
     html! {
         div.pair.protection {
-            (field("pskc_type", language.say(msg::import_file_encryption), "", None, &dropdown("pskc_type", &[
+            (select_field("pskc_type", language.say(msg::import_file_encryption), &[
                 ("plain", language.say(msg::import_none)),
                 ("password", language.say(msg::common_password)),
                 ("key", language.say(msg::import_pre_shared_key)),
-            ], "plain")))
-            div.by-password { (field("pskc_password", language.say(msg::common_password), "", None, &secret("pskc_password"))) }
-            div.by-key { (field("pskc_preshared", language.say(msg::import_key_hexadecimal), "", None, &secret("pskc_preshared"))) }
+            ], "plain"))
+            div.by-password { (secret_field("pskc_password", language.say(msg::common_password), "")) }
+            div.by-key { (secret_field("pskc_preshared", language.say(msg::import_key_hexadecimal), "")) }
         }
     }
 }
@@ -249,7 +249,7 @@ fn advanced_options(language: Language) -> Html {
         details {
             summary { (language.say(msg::common_advanced_options)) }
             div.pair {
-                (field("encoding", language.say(msg::common_file_encoding), "", None, &dropdown("encoding", &encodings, "")))
+                (select_field("encoding", language.say(msg::common_file_encoding), &encodings, ""))
                 (field("startdate", language.say(msg::import_counter_start_date), "eToken, SafeWord", None, &text("startdate", "date", "")))
                 (field("aladdin_hashlib", language.say(msg::import_hash_algorithm), "SafeNet, Aladdin", None, &dropdown("aladdin_hashlib", &hashes, "")))
             }

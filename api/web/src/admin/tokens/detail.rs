@@ -11,7 +11,7 @@ use crate::admin::context::AdminContext;
 use crate::components::audit_event::{self, RecentEvents};
 use crate::components::token::{TokenTypeLabel, last_token_notice, state_label, token_url, undo_notice};
 use crate::components::{
-    Icon, StatusStyle, Tone, alert, button, dialog_buttons, dropdown, field, hidden_input, url_encode,
+    Icon, StatusStyle, Tone, alert, button, dialog_buttons, field, hidden_input, select_field, url_encode,
 };
 
 pub(super) struct TokenDetail<'a> {
@@ -283,7 +283,7 @@ impl TokenDetail<'_> {
                 p { (say!(self.ctx.language, token_name_will_no_longer, name)) }
             }
             (field("user", self.ctx.say(msg::common_username), "", None, &html! { input.input name="user" id="user" value=(login) autocomplete="off" autocapitalize="none" autofocus; }))
-            (field("realm", self.ctx.say(msg::common_realm), "", None, &dropdown("realm", &realms, realm)))
+            (select_field("realm", self.ctx.say(msg::common_realm), &realms, realm))
         }
     }
 }

@@ -11,7 +11,7 @@ use super::search::Search;
 use crate::admin::context::AdminContext;
 use crate::components::pager::Pager;
 use crate::components::token::{TokenTypeLabel, state_badge, state_label, token_url};
-use crate::components::{Icon, button, hidden_input, url_encode};
+use crate::components::{Icon, button, hidden_input, search_input, url_encode};
 
 pub(super) const ROWS_PER_PAGE: u64 = 15;
 const MAX_LISTED_USERS: usize = 5;
@@ -272,12 +272,7 @@ pub(crate) fn search(
 ) -> Html {
     html! {
         form.filters role="search" action=(address) data-live="found" {
-            div.search {
-                (Icon::SEARCH)
-                input.input type="search" name="q" value=(query) aria-label=(language.say(msg::common_search)) placeholder=(hint)
-                    autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[has_focus && query.is_empty()];
-                kbd aria-hidden="true" { "/" }
-            }
+            div.search { (search_input(language, Some(query), hint, None, has_focus && query.is_empty())) }
         }
     }
 }

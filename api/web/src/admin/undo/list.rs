@@ -9,7 +9,7 @@ use tessera_core::user::Serial;
 use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::{Note, Tone, breadcrumbs, button, dropdown, field, text, url_encode};
+use crate::components::{Note, Tone, breadcrumbs, button, field, select_field, text, url_encode};
 use crate::layout::Section;
 
 pub(super) fn title(language: Language) -> &'static str {
@@ -118,7 +118,7 @@ fn search_form(ctx: &AdminContext, filter: &UndoFilter) -> Html {
                 p.soft { (ctx.say(msg::undo_undo_many_separate_changes)) }
                 div.undo-filter {
                     (input("administrator", ctx.say(msg::common_administrator), "text", filter.administrator.as_deref().unwrap_or_default()))
-                    (field("change", ctx.say(msg::undo_change), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
+                    (select_field("change", ctx.say(msg::undo_change), &kinds, filter.action.map_or("", UndoAction::name)))
                     (input("from", ctx.say(msg::undo_from_utc), "datetime-local", &time(filter.since)))
                     (input("to", ctx.say(msg::undo_before_utc), "datetime-local", &time(filter.before)))
                     (input("serial", ctx.say(msg::common_serial), "text", filter.serial.as_ref().map_or("", Serial::as_str)))
