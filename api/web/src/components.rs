@@ -8,6 +8,7 @@ pub(crate) mod group_picker;
 mod icon;
 pub(crate) mod impact;
 pub(crate) mod item_url;
+mod list;
 pub(crate) mod loaded;
 mod note;
 pub(crate) mod pager;
@@ -27,6 +28,7 @@ pub(crate) use self::form::{
 };
 pub(crate) use self::group_picker::GroupPicker;
 pub(crate) use self::icon::Icon;
+pub(crate) use self::list::{empty_state, table_head};
 pub(crate) use self::note::{Note, Tone};
 
 pub(crate) use self::status::StatusStyle;

@@ -19,8 +19,8 @@ use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
 use crate::admin::settings::view::Tab;
 use crate::components::{
-    Icon, Note, StatusStyle, Tone, alert, button, checkbox, copyable_secret, dialog_buttons, field,
-    form_problem, hidden_input, select_field, url_encode,
+    Icon, Note, StatusStyle, Tone, alert, button, checkbox, copyable_secret, dialog_buttons, empty_state,
+    field, form_problem, hidden_input, select_field, url_encode,
 };
 use crate::layout::Section;
 
@@ -120,10 +120,7 @@ async fn render_page(call: &Call, name: &str, problem: Option<&str>) -> Result<R
             (dialog.unwrap_or_else(|| alert(problem)))
             @if keys.is_empty() {
                 @if !has_dialog {
-                    div.empty {
-                        h2 { (ctx.say(msg::api_key_no_keys_yet)) }
-                        p.soft { (ctx.say(msg::api_key_applications_use_api_key)) }
-                    }
+                    (empty_state(ctx.language, msg::api_key_no_keys_yet, msg::api_key_applications_use_api_key))
                 }
             } @else {
                 ul.card.items.lines { @for (name, key, last_use) in &keys { (key_row(&ctx, name, key, *last_use)) } }

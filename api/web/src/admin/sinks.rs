@@ -19,7 +19,8 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, page_with_confirmation};
 use crate::components::{
-    Icon, Note, StatusStyle, Tone, button, copyable_secret, dialog_buttons, hidden_input, url_encode,
+    Icon, Note, StatusStyle, Tone, button, copyable_secret, dialog_buttons, empty_state, hidden_input,
+    url_encode,
 };
 use crate::layout::Section;
 
@@ -112,10 +113,7 @@ fn render(ctx: &AdminContext, editor: &Editor, sinks: &[SinkStatus], dialog: &Di
             @if !sinks.is_empty() {
                 ul.card.items.lines { @for sink in sinks { (row(ctx, sink)) } }
             } @else if !has_form {
-                div.empty {
-                    h2 { (ctx.say(msg::sink_no_event_sinks_yet)) }
-                    p.soft { (ctx.say(msg::sink_send_logins_and_changes)) }
-                }
+                (empty_state(ctx.language, msg::sink_no_event_sinks_yet, msg::sink_send_logins_and_changes))
             }
         }
     }

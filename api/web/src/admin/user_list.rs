@@ -17,7 +17,7 @@ use crate::admin::tokens::row::{full_name, user_url};
 use crate::admin::tokens::view::add_resolver_prompt;
 use crate::components::pager::{Pager, page_number};
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Icon, Note, StatusStyle, Tone, button, search_input, url_encode};
+use crate::components::{Icon, Note, StatusStyle, Tone, button, search_input, table_head, url_encode};
 use crate::layout::Section;
 
 const ROWS_PER_PAGE: u16 = 20;
@@ -213,18 +213,17 @@ impl UsersPage<'_> {
     }
 
     fn table(&self) -> Html {
+        let columns = [
+            msg::common_name,
+            msg::common_username,
+            msg::common_status,
+            msg::user_methods,
+            msg::common_email,
+        ];
+        let last_login = self.ctx.records_last_login.then_some(msg::common_last_login);
         html! {
             table.table {
-                thead {
-                    tr {
-                        th { (self.ctx.say(msg::common_name)) }
-                        th { (self.ctx.say(msg::common_username)) }
-                        th { (self.ctx.say(msg::common_status)) }
-                        th { (self.ctx.say(msg::user_methods)) }
-                        th { (self.ctx.say(msg::common_email)) }
-                        @if self.ctx.records_last_login { th.end { (self.ctx.say(msg::common_last_login)) } }
-                    }
-                }
+                (table_head(self.ctx.language, &columns, last_login.as_slice()))
                 tbody { @for row in &self.found.rows { (self.row(row)) } }
             }
         }

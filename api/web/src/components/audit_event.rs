@@ -7,9 +7,9 @@ use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::reason::FailureReason;
 use tessera_texts::{Language, msg};
 
-use super::Timestamp;
 use super::status::StatusStyle;
 use super::token::type_label;
+use super::{Timestamp, table_head};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Event {
@@ -149,15 +149,7 @@ pub(crate) fn list(language: Language, events: &[Event]) -> Html {
 pub(crate) fn table(language: Language, events: &[Event]) -> Html {
     html! {
         table.table {
-            thead {
-                tr {
-                    th { (language.say(msg::common_time)) }
-                    th { (language.say(msg::audit_event)) }
-                    th { (language.say(msg::audit_client)) }
-                    th { (language.say(msg::common_token)) }
-                    th.end { (language.say(msg::common_node)) }
-                }
-            }
+            (table_head(language, &[msg::common_time, msg::audit_event, msg::audit_client, msg::common_token], &[msg::common_node]))
             tbody {
                 @for event in events {
                     tr {

@@ -33,7 +33,7 @@ use crate::admin::tokens::row::user_url;
 use crate::admin::user_list::LISTING_TIMEOUT;
 use crate::components::audit_event::unread_note;
 use crate::components::loaded::{Loaded, load, loading_timeout};
-use crate::components::{GroupPicker, Icon, breadcrumbs, button, url_encode};
+use crate::components::{GroupPicker, Icon, breadcrumbs, button, table_head, url_encode};
 use crate::layout::Section;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
@@ -292,9 +292,7 @@ fn login_table(call: &Call, language: Language, rows: &[CheckedAuditRow]) -> Htm
     }
     html! {
         table.table {
-            thead {
-                tr { th { (language.say(msg::common_time)) } th { (language.say(msg::common_user)) } th { (language.say(msg::app_result)) } th.end { (language.say(msg::audit_client)) } }
-            }
+            (table_head(language, &[msg::common_time, msg::common_user, msg::app_result], &[msg::audit_client]))
             tbody {
                 @for login in rows {
                     @let (event, user) = (event(call, login.clone(), None), &*login.row.user);

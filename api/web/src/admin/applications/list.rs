@@ -18,7 +18,7 @@ use crate::admin::forms::Editor;
 use crate::admin::user_list::LISTING_TIMEOUT;
 use crate::components::audit_event::unread_note;
 use crate::components::loaded::{load, loading_timeout};
-use crate::components::{Icon, button};
+use crate::components::{Icon, button, empty_state, table_head};
 use crate::layout::Section;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
@@ -48,7 +48,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
                 @if ctx.may_write() { (button("main", &format!("{LIST_URL}?ask=create"), Some(Icon::PLUS), ctx.say(msg::app_new_application))) }
             }
             @if list.is_empty() {
-                div.empty { h2 { (ctx.say(msg::app_no_applications_yet)) } p.soft { (ctx.say(msg::app_add_vpn_ssh_servers)) } }
+                (empty_state(ctx.language, msg::app_no_applications_yet, msg::app_add_vpn_ssh_servers))
             } @else {
                 section #applications {
                     ul.card.items { @for entry in &list { (row(language, &entry.application, statuses.ready())) } }
@@ -118,7 +118,7 @@ fn caller_table(ctx: &AdminContext, found: &OtherCallers) -> Html {
             p.soft { (ctx.say(msg::app_no_such_logins_in)) }
         } @else {
             table.table {
-                thead { tr { th { (ctx.say(msg::app_last_seen)) } th { (ctx.say(msg::audit_client)) } th.end { (ctx.say(msg::app_requests_in_7_days)) } } }
+                (table_head(ctx.language, &[msg::app_last_seen, msg::audit_client], &[msg::app_requests_in_7_days]))
                 tbody {
                     @for caller in &found.callers {
                         tr {

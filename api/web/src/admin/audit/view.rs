@@ -13,7 +13,7 @@ use crate::admin::context::AdminContext;
 use crate::components::audit_event::{EventKind, method_label};
 use crate::components::pager::Pager;
 use crate::components::timestamp::{RelativeDay, format_absolute};
-use crate::components::{StatusStyle, Timestamp, dropdown, search_input, url_encode};
+use crate::components::{StatusStyle, Timestamp, dropdown, empty_state, search_input, url_encode};
 
 /// Entries further apart than this are never collapsed.
 const MAX_GAP_SECONDS: u64 = 600;
@@ -175,6 +175,18 @@ impl AuditPage<'_> {
         }
     }
 
+    fn empty_state(&self) -> Html {
+        let Search { owner, owner_realm, include_reads, .. } = self.search;
+        let hint = if !owner.is_empty() && owner_realm.is_empty() && !owner.contains('@') {
+            msg::audit_name_without_realm_means
+        } else if *include_reads {
+            msg::audit_search_covers_usernames_serials
+        } else {
+            msg::audit_read_only_events_hidden
+        };
+        empty_state(self.ctx.language, msg::audit_no_matching_events, hint)
+    }
+
     fn chips(&self) -> Html {
         html! {
             nav.chips aria-label=(self.ctx.say(msg::common_filter)) {
@@ -200,23 +212,6 @@ impl AuditPage<'_> {
                 button.button.follow type="button" data-follow aria-pressed="false" { (self.ctx.say(msg::audit_follow)) }
                 @if !self.rows.is_empty() {
                     a.button href=(export) download="audit.csv" { (self.ctx.say(msg::common_export_csv)) }
-                }
-            }
-        }
-    }
-
-    fn empty_state(&self) -> Html {
-        html! {
-            div.empty {
-                h2 { (self.ctx.say(msg::audit_no_matching_events)) }
-                p.soft {
-                    @if !self.search.owner.is_empty() && self.search.owner_realm.is_empty() && !self.search.owner.contains('@') {
-                        (self.ctx.say(msg::audit_name_without_realm_means))
-                    } @else if self.search.include_reads {
-                        (self.ctx.say(msg::audit_search_covers_usernames_serials))
-                    } @else {
-                        (self.ctx.say(msg::audit_read_only_events_hidden))
-                    }
                 }
             }
         }

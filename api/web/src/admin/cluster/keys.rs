@@ -14,7 +14,7 @@ use tessera_texts::{Language, msg, say};
 use super::PAGE;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::{Note, Tone, alert, form_problem, hidden_input};
+use crate::components::{Note, Tone, alert, form_problem, hidden_input, table_head};
 use crate::layout::Section;
 
 /// `GET /manage/cluster/keys`.
@@ -46,15 +46,8 @@ async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failur
             div.person #keys data-again="/manage/cluster/keys" {
                 (step_note(&ctx, &status))
                 table.table.keys {
-                    thead {
-                        tr {
-                            th { (ctx.say(msg::cluster_key)) }
-                            th { (ctx.say(msg::cluster_present_on)) }
-                            th { (ctx.say(msg::cluster_check_value)) }
-                            th.end { (ctx.say(msg::cluster_secrets)) }
-                            th.end { (ctx.say(msg::cluster_pins)) }
-                        }
-                    }
+                    (table_head(ctx.language, &[msg::cluster_key, msg::cluster_present_on, msg::cluster_check_value],
+                        &[msg::cluster_secrets, msg::cluster_pins]))
                     tbody { @for key in known_keys(&status) { (row(ctx.language, &status, key)) } }
                 }
             }

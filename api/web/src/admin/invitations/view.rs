@@ -13,7 +13,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::user_url;
 use crate::admin::user_list::list_url;
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Note, StatusStyle, Tone, breadcrumbs, button};
+use crate::components::{Note, StatusStyle, Tone, breadcrumbs, button, empty_state};
 use crate::layout::Section;
 
 const LISTED_FAILURES_MAX: usize = 100;
@@ -80,10 +80,7 @@ pub(super) fn job_list(ctx: &AdminContext, jobs: &[Arc<InvitationJobV1>], may_st
                 }
             }
             @if jobs.is_empty() {
-                div.empty {
-                    h2 { (ctx.say(msg::invitation_no_invitations_yet)) }
-                    p.soft { (ctx.say(msg::invitation_email_enrollment_link_every)) }
-                }
+                (empty_state(ctx.language, msg::invitation_no_invitations_yet, msg::invitation_email_enrollment_link_every))
             } @else {
                 ul.card.lines {
                     @for job in jobs {

@@ -7,7 +7,7 @@ use tessera_texts::{Language, msg, say};
 
 use super::view::{ResolverType, user_count};
 use super::{error_advice, fields};
-use crate::components::{Note, Tone};
+use crate::components::{Note, Tone, table_head};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SampleUser {
@@ -114,14 +114,7 @@ fn error_note(title: &str, help: &str, details: &str) -> Html {
 pub(crate) fn table(language: Language, sample: &[SampleUser]) -> Html {
     html! {
         table.table.nodes.sample {
-            thead {
-                tr {
-                    th { (language.say(msg::common_name)) }
-                    th { (language.say(msg::common_username)) }
-                    th { (language.say(msg::common_email)) }
-                    th { (language.say(msg::resolver_phone)) }
-                }
-            }
+            (table_head(language, &[msg::common_name, msg::common_username, msg::common_email, msg::resolver_phone], &[]))
             tbody {
                 @for user in sample {
                     tr {
