@@ -11,17 +11,13 @@ pub(crate) fn is_privacyidea_link(url: &str) -> bool {
 
 /// Returns the names of the apps that can use an enrollment or pairing link.
 pub(crate) fn suitable_apps(language: Language, url: &str) -> &'static str {
-    match OtpParameters::from_uri(url) {
-        None if is_privacyidea_link(url) => {
-            language.say(msg::authenticator_need_privacyidea_authenticator_app)
-        }
-        None => language.say(msg::authenticator_need_linotp_authenticator_app),
-        Some(parameters) if !parameters.is_default() => language.say(msg::authenticator_use_aegis_freeotp_or),
-        Some(OtpParameters { period: None, .. }) => {
-            language.say(msg::authenticator_use_app_supports_counters)
-        }
-        Some(_) => language.say(msg::authenticator_can_use_any_app),
-    }
+    language.say(match OtpParameters::from_uri(url) {
+        None if is_privacyidea_link(url) => msg::authenticator_need_privacyidea_authenticator_app,
+        None => msg::authenticator_need_linotp_authenticator_app,
+        Some(parameters) if !parameters.is_default() => msg::authenticator_use_aegis_freeotp_or,
+        Some(OtpParameters { period: None, .. }) => msg::authenticator_use_app_supports_counters,
+        Some(_) => msg::authenticator_can_use_any_app,
+    })
 }
 
 /// Renders the settings that a user has to enter along with the key.

@@ -4,13 +4,13 @@ use tessera_core::policy::role::{Holder, Role};
 use tessera_texts::{Language, msg, say};
 
 pub(crate) const fn role_label(language: Language, role: Role) -> &'static str {
-    match role {
-        Role::Owner => language.say(msg::role_owner),
-        Role::Administrator => language.say(msg::common_administrator),
-        Role::HelpDesk => language.say(msg::role_help_desk),
-        Role::Auditor => language.say(msg::role_auditor),
-        Role::Custom => language.say(msg::role_custom),
-    }
+    language.say(match role {
+        Role::Owner => msg::role_owner,
+        Role::Administrator => msg::common_administrator,
+        Role::HelpDesk => msg::role_help_desk,
+        Role::Auditor => msg::role_auditor,
+        Role::Custom => msg::role_custom,
+    })
 }
 
 pub(crate) fn holder_label(language: Language, holder: &Holder) -> String {

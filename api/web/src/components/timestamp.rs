@@ -64,33 +64,32 @@ impl Timestamp {
         format!("{:02}:{:02}", self.hour, self.minute)
     }
 
-    /// Renders the time if the timestamp is from today, or the date otherwise.
-    pub(crate) fn render_short(&self, language: Language) -> Html {
-        let text = match self.day {
+    fn short_text(&self, language: Language) -> String {
+        match self.day {
             RelativeDay::Today => self.time_of_day(),
             RelativeDay::Yesterday => language.say(msg::time_yesterday).to_owned(),
             RelativeDay::ThisYear { month, day } => format_month_day(language, month, day),
             RelativeDay::Other { year, month, day } => {
                 format!("{} {year}", format_month_day(language, month, day))
             }
-        };
-        self.element(&text)
+        }
+    }
+
+    /// Renders the time if the timestamp is from today, or the date otherwise.
+    pub(crate) fn render_short(&self, language: Language) -> Html {
+        self.element(&self.short_text(language))
     }
 
     /// Renders the date and time, omitting the date if it is today.
     pub(crate) fn render_long(&self, language: Language) -> Html {
         let clock = self.time_of_day();
-        let text = match self.day {
+        self.element(&match self.day {
             RelativeDay::Today => clock,
             RelativeDay::Yesterday => say!(language, time_yesterday_clock, clock),
-            RelativeDay::ThisYear { month, day } => {
-                format!("{} {clock}", format_month_day(language, month, day))
+            RelativeDay::ThisYear { .. } | RelativeDay::Other { .. } => {
+                format!("{} {clock}", self.short_text(language))
             }
-            RelativeDay::Other { year, month, day } => {
-                format!("{} {year} {clock}", format_month_day(language, month, day))
-            }
-        };
-        self.element(&text)
+        })
     }
 
     /// Renders the date and time, naming the day even if it is today.

@@ -62,23 +62,24 @@ impl TokenTypeLabel {
 }
 
 pub(crate) const fn state_label(language: Language, state: TokenState) -> (StatusStyle, &'static str) {
-    match state {
-        TokenState::Ready => (StatusStyle::Healthy, language.say(msg::token_ready)),
-        TokenState::Unused => (StatusStyle::New, language.say(msg::token_never_used)),
-        TokenState::Expiring => (StatusStyle::Warn, language.say(msg::token_expires_soon)),
-        TokenState::Lost => (StatusStyle::Warn, language.say(msg::token_lost)),
-        TokenState::Orphaned => (StatusStyle::Warn, language.say(msg::token_orphaned)),
-        TokenState::Suspended => (StatusStyle::Warn, language.say(msg::token_suspended)),
-        TokenState::Locked => (StatusStyle::Error, language.say(msg::common_locked)),
-        TokenState::Expired => (StatusStyle::Error, language.say(msg::token_expired)),
-        TokenState::UsedUp => (StatusStyle::Error, language.say(msg::token_used_up)),
-        TokenState::Corrupt => (StatusStyle::Error, language.say(msg::token_corrupt)),
-        TokenState::Forbidden => (StatusStyle::Error, language.say(msg::token_not_allowed)),
-        TokenState::Disabled => (StatusStyle::Off, language.say(msg::common_disabled)),
-        TokenState::NotYetValid => (StatusStyle::Off, language.say(msg::token_not_valid_yet)),
-        TokenState::Pending => (StatusStyle::Off, language.say(msg::common_setup_incomplete)),
-        TokenState::Unassigned => (StatusStyle::Off, language.say(msg::common_unassigned_label)),
-    }
+    let (style, label) = match state {
+        TokenState::Ready => (StatusStyle::Healthy, msg::token_ready),
+        TokenState::Unused => (StatusStyle::New, msg::token_never_used),
+        TokenState::Expiring => (StatusStyle::Warn, msg::token_expires_soon),
+        TokenState::Lost => (StatusStyle::Warn, msg::token_lost),
+        TokenState::Orphaned => (StatusStyle::Warn, msg::token_orphaned),
+        TokenState::Suspended => (StatusStyle::Warn, msg::token_suspended),
+        TokenState::Locked => (StatusStyle::Error, msg::common_locked),
+        TokenState::Expired => (StatusStyle::Error, msg::token_expired),
+        TokenState::UsedUp => (StatusStyle::Error, msg::token_used_up),
+        TokenState::Corrupt => (StatusStyle::Error, msg::token_corrupt),
+        TokenState::Forbidden => (StatusStyle::Error, msg::token_not_allowed),
+        TokenState::Disabled => (StatusStyle::Off, msg::common_disabled),
+        TokenState::NotYetValid => (StatusStyle::Off, msg::token_not_valid_yet),
+        TokenState::Pending => (StatusStyle::Off, msg::common_setup_incomplete),
+        TokenState::Unassigned => (StatusStyle::Off, msg::common_unassigned_label),
+    };
+    (style, language.say(label))
 }
 
 pub(crate) fn state_badge(language: Language, state: TokenState) -> Html {

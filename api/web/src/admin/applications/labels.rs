@@ -11,13 +11,13 @@ use crate::components::token::type_label;
 use crate::components::{Icon, StatusStyle};
 
 pub(super) const fn kind_label(language: Language, kind: ApplicationKind) -> &'static str {
-    match kind {
-        ApplicationKind::Radius => language.say(msg::app_vpn_or_firewall_radius),
-        ApplicationKind::Pam => language.say(msg::app_ssh_or_linux_login),
-        ApplicationKind::Api => language.say(msg::app_web_app_or_plugin),
-        ApplicationKind::Linotp => language.say(msg::app_linotp_or_privacyidea_client),
-        ApplicationKind::Oidc => language.say(msg::app_single_sign_on_openid),
-    }
+    language.say(match kind {
+        ApplicationKind::Radius => msg::app_vpn_or_firewall_radius,
+        ApplicationKind::Pam => msg::app_ssh_or_linux_login,
+        ApplicationKind::Api => msg::app_web_app_or_plugin,
+        ApplicationKind::Linotp => msg::app_linotp_or_privacyidea_client,
+        ApplicationKind::Oidc => msg::app_single_sign_on_openid,
+    })
 }
 
 /// Renders the sentence that says who logs in, and with what.

@@ -70,11 +70,11 @@ pub(crate) fn mail_url(kind: MailKind) -> String {
 }
 
 pub(crate) const fn mail_name(language: Language, kind: MailKind) -> &'static str {
-    match kind {
-        MailKind::Invitation => language.say(msg::branding_invitation),
-        MailKind::Reminder => language.say(msg::branding_reminder),
-        MailKind::Notice => language.say(msg::common_security_notice),
-    }
+    language.say(match kind {
+        MailKind::Invitation => msg::branding_invitation,
+        MailKind::Reminder => msg::branding_reminder,
+        MailKind::Notice => msg::common_security_notice,
+    })
 }
 
 fn template_problem(language: Language, error: &TemplateError) -> String {

@@ -31,11 +31,11 @@ impl Period {
     }
 
     pub(super) const fn label(self, language: Language) -> &'static str {
-        match self {
-            Self::Day => language.say(msg::dashboard_24_hours),
-            Self::Week => language.say(msg::common_7_days),
-            Self::Month => language.say(msg::common_30_days),
-        }
+        language.say(match self {
+            Self::Day => msg::dashboard_24_hours,
+            Self::Week => msg::common_7_days,
+            Self::Month => msg::common_30_days,
+        })
     }
 
     /// Splits the period into hours or local calendar days, oldest first. The last interval contains `now`.

@@ -168,13 +168,13 @@ fn is_unchanged(login: &LoginEffect) -> bool {
 }
 
 const fn precedence_reason(language: Language, column: Column) -> &'static str {
-    match column {
-        Column::User => language.say(msg::policy_policy_names_user_takes),
-        Column::Realm => language.say(msg::policy_policy_names_realm_takes),
-        Column::Client => language.say(msg::policy_policy_names_client_takes),
-        Column::Action => language.say(msg::policy_prohibition_takes_precedence),
-        Column::Time | Column::Priority => language.say(msg::policy_another_policy_takes_precedence),
-    }
+    language.say(match column {
+        Column::User => msg::policy_policy_names_user_takes,
+        Column::Realm => msg::policy_policy_names_realm_takes,
+        Column::Client => msg::policy_policy_names_client_takes,
+        Column::Action => msg::policy_prohibition_takes_precedence,
+        Column::Time | Column::Priority => msg::policy_another_policy_takes_precedence,
+    })
 }
 
 /// Returns the field label that prefixes an error. Action errors already name the action.

@@ -27,12 +27,12 @@ pub(crate) const fn icon(channel: Channel) -> Icon {
 }
 
 pub(crate) const fn purpose(channel: Channel, language: Language) -> &'static str {
-    match channel {
-        Channel::Sms => language.say(msg::provider_add_sms_gateway_send),
-        Channel::Email => language.say(msg::provider_add_mail_server_send),
-        Channel::Voice => language.say(msg::provider_add_voice_service_deliver),
-        Channel::Push => language.say(msg::provider_linotp_app_requires_vendors),
-    }
+    language.say(match channel {
+        Channel::Sms => msg::provider_add_sms_gateway_send,
+        Channel::Email => msg::provider_add_mail_server_send,
+        Channel::Voice => msg::provider_add_voice_service_deliver,
+        Channel::Push => msg::provider_linotp_app_requires_vendors,
+    })
 }
 
 /// Returns the label and placeholder of the test recipient field.

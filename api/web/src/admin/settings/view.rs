@@ -10,7 +10,7 @@ use tessera_core::settings::{
     Group, Input, Spec, ValueType, find, form, has_path, nearest_key, needs_plaintext,
 };
 use tessera_core::time::time_zone::Zone;
-use tessera_texts::{Language, msg, say};
+use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::forms::{Control, Editor, Field};
 use crate::admin::tokens::view::search;
@@ -31,28 +31,24 @@ impl Tab {
     const ACCESS_TABS: &[Self] = &[Self::Administrators, Self::Keys];
     const SETTINGS_TABS: &[Self] = &[Self::Settings, Self::Branding, Self::History, Self::Doctor];
 
-    pub(crate) const fn url(self) -> &'static str {
+    const fn entry(self) -> (&'static str, Label) {
         match self {
-            Self::Settings => "/manage/settings",
-            Self::Branding => "/manage/branding",
-            Self::History => "/manage/history",
-            Self::Administrators => "/manage/administrators",
-            Self::Keys => "/manage/keys",
-            Self::Subscription => "/manage/subscription",
-            Self::Doctor => "/manage/doctor",
+            Self::Settings => ("/manage/settings", msg::common_settings),
+            Self::Branding => ("/manage/branding", msg::settings_branding),
+            Self::History => ("/manage/history", msg::settings_history),
+            Self::Administrators => ("/manage/administrators", msg::common_administrators),
+            Self::Keys => ("/manage/keys", msg::settings_api_keys),
+            Self::Subscription => ("/manage/subscription", msg::settings_subscription),
+            Self::Doctor => ("/manage/doctor", msg::settings_doctor),
         }
     }
 
+    pub(crate) const fn url(self) -> &'static str {
+        self.entry().0
+    }
+
     pub(crate) const fn name(self, language: Language) -> &'static str {
-        match self {
-            Self::Settings => language.say(msg::common_settings),
-            Self::Branding => language.say(msg::settings_branding),
-            Self::History => language.say(msg::settings_history),
-            Self::Administrators => language.say(msg::common_administrators),
-            Self::Keys => language.say(msg::settings_api_keys),
-            Self::Subscription => language.say(msg::settings_subscription),
-            Self::Doctor => language.say(msg::settings_doctor),
-        }
+        language.say(self.entry().1)
     }
 
     pub(crate) fn links(self, language: Language) -> Html {

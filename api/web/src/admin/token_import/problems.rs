@@ -81,12 +81,12 @@ pub(super) fn notes(language: Language, notes: &ImportNotes) -> Html {
 }
 
 fn warning_text(language: Language, warning: &ImportWarning) -> &'static str {
-    match warning {
-        ImportWarning::CountersAhead => language.say(msg::import_some_seeds_used_before),
-        ImportWarning::AssumedPublicIdLength => language.say(msg::import_file_no_public_ids),
-        ImportWarning::AssumedTotp => language.say(msg::import_third_column_read_as),
-        ImportWarning::AssumedHotp => language.say(msg::import_third_column_read_as_counter),
-        ImportWarning::AssumedSixDigits => language.say(msg::import_file_does_not_state),
-        ImportWarning::NoCountersOrHashes => language.say(msg::import_export_no_counters_or),
-    }
+    language.say(match warning {
+        ImportWarning::CountersAhead => msg::import_some_seeds_used_before,
+        ImportWarning::AssumedPublicIdLength => msg::import_file_no_public_ids,
+        ImportWarning::AssumedTotp => msg::import_third_column_read_as,
+        ImportWarning::AssumedHotp => msg::import_third_column_read_as_counter,
+        ImportWarning::AssumedSixDigits => msg::import_file_does_not_state,
+        ImportWarning::NoCountersOrHashes => msg::import_export_no_counters_or,
+    })
 }

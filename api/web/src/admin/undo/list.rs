@@ -36,14 +36,14 @@ fn review_url(filter: &UndoFilter) -> String {
 }
 
 fn action_label(language: Language, action: UndoAction) -> &'static str {
-    match action {
-        UndoAction::Remove => language.say(msg::common_deleted),
-        UndoAction::Disable => language.say(msg::common_disabled_inline),
-        UndoAction::Unassign => language.say(msg::common_unassigned),
-        UndoAction::Reassign => language.say(msg::undo_reassigned),
-        UndoAction::SetRealms => language.say(msg::undo_moved_other_realms),
-        UndoAction::Replace => language.say(msg::undo_replaced_by_import),
-    }
+    language.say(match action {
+        UndoAction::Remove => msg::common_deleted,
+        UndoAction::Disable => msg::common_disabled_inline,
+        UndoAction::Unassign => msg::common_unassigned,
+        UndoAction::Reassign => msg::undo_reassigned,
+        UndoAction::SetRealms => msg::undo_moved_other_realms,
+        UndoAction::Replace => msg::undo_replaced_by_import,
+    })
 }
 
 pub(super) fn token_count(language: Language, count: u64) -> String {
