@@ -20,7 +20,7 @@ use tessera_texts::{msg, say, text};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::problems::file_error;
-use super::view::{Import, ImportResult, Preview, to_u64};
+use super::view::{ImportResult, Preview, Upload, realms, to_u64};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 
@@ -36,26 +36,26 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     }
     let Some(action) = call.params.get_owned("action") else {
         return Ok(match read_result(&call.params)? {
-            Some(done) => ctx.page_with_flash(&call, title(&ctx), &done.render(ctx.language)),
-            None => Upload::new(&call, &ctx).render_page(&call, &ctx, None, None),
+            Some(done) => {
+                ctx.page_with_flash(&call, ctx.say(msg::import_import_tokens), &done.render(ctx.language))
+            }
+            None => Upload::new(&call, &ctx).page(&call, None, None),
         });
     };
     let mut upload = Upload::new(&call, &ctx);
     let Some(permit) = call.shared.acquire_import_permit().await else {
         let busy_message = ctx.say(msg::import_other_files_being_imported);
-        return Ok(upload.render_page(&call, &ctx, Some(busy_message), None));
+        return Ok(upload.page(&call, Some(busy_message), None));
     };
-    let parsed = match upload.open(&mut call, &ctx).await {
+    let parsed = match upload.open(&mut call).await {
         Ok(parsed) => parsed,
-        Err(problem) => return Ok(upload.render_page(&call, &ctx, Some(&problem), None)),
+        Err(problem) => return Ok(upload.page(&call, Some(&problem), None)),
     };
     // If the file or the options differ from the preview, show a new preview first.
     let result = if action == "import" && call.params.text("seen") == Some(upload.fingerprint.as_str()) {
         import(&call, parsed, permit).await
     } else {
-        preview_import(&call, parsed, permit, &upload.fingerprint)
-            .await
-            .map(|preview| upload.render_page(&call, &ctx, None, Some(&preview)))
+        preview_import(&call, parsed, permit).await.map(|preview| upload.page(&call, None, Some(&preview)))
     };
     match result {
         Ok(reply) => Ok(reply),
@@ -67,33 +67,32 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             {
                 return Err(failure);
             }
-            Ok(upload.render_page(&call, &ctx, Some(&problem), None))
+            Ok(upload.page(&call, Some(&problem), None))
         }
     }
 }
 
-fn title(ctx: &AdminContext) -> &'static str {
-    ctx.say(msg::import_import_tokens)
-}
-
-struct Upload {
-    format: String,
-    realm: String,
-    file: String,
-    /// Fingerprint of the file and the options.
-    fingerprint: String,
-}
-
-impl Upload {
-    fn new(call: &Call, ctx: &AdminContext) -> Self {
-        let format = call.params.get_owned("type").unwrap_or_default();
+impl<'a> Upload<'a> {
+    fn new(call: &Call, ctx: &'a AdminContext) -> Self {
         let realm = call.params.text("realm").map_or_else(|| preselected_realm(call, ctx), str::to_owned);
-        Self { format, realm, file: String::new(), fingerprint: String::new() }
+        Self {
+            ctx,
+            format: call.params.get_owned("type").unwrap_or_default(),
+            realm,
+            file: String::new(),
+            fingerprint: String::new(),
+            must_reselect_file: !call.page_request.is_fragment,
+        }
+    }
+
+    fn page(&self, call: &Call, problem: Option<&str>, preview: Option<&Preview>) -> Reply {
+        let content = self.render(&call.params, problem, preview);
+        self.ctx.page_with_flash(call, self.ctx.say(msg::import_import_tokens), &content)
     }
 
     /// Parses the uploaded file. The error is a user-facing message.
-    async fn open(&mut self, call: &mut Call, ctx: &AdminContext) -> Result<ParsedFile, String> {
-        let language = ctx.language;
+    async fn open(&mut self, call: &mut Call) -> Result<ParsedFile, String> {
+        let language = self.ctx.language;
         let (name, content) = call
             .params
             .take_file("file")
@@ -121,27 +120,6 @@ impl Upload {
         self.fingerprint = fingerprint(node, &text, &options).ok_or("this node has no active cluster key")?;
         token_import::parse_file(node, options, text).await.map_err(|error| file_error(language, &error))
     }
-
-    fn render_page(
-        &self,
-        call: &Call,
-        ctx: &AdminContext,
-        problem: Option<&str>,
-        preview: Option<&Preview>,
-    ) -> Reply {
-        let content = Import {
-            params: &call.params,
-            format: &self.format,
-            realm: &self.realm,
-            realms: &realms(ctx),
-            file: &self.file,
-            problem,
-            preview,
-            must_reselect_file: !call.page_request.is_fragment,
-            ctx,
-        };
-        ctx.page_with_flash(call, title(ctx), &content.render())
-    }
 }
 
 /// Returns a keyed fingerprint of the file and options. It reveals nothing about the seeds.
@@ -161,27 +139,13 @@ fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Optio
     keyring.fingerprint(all.as_bytes()).ok().map(|print| HEXLOWER.encode(&print))
 }
 
-/// Returns the realms that the administrator may import into. Importing without a realm is offered only if the
-/// administrator has the permission in all realms.
-fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
-    let right = "admin/import";
-    let none = ctx
-        .rights
-        .permissions_in_all_realms
-        .contains(right)
-        .then(|| (String::new(), ctx.say(msg::common_none_yet).to_owned()));
-    let allowed =
-        ctx.realms().filter(|realm| ctx.rights.has_right_in_realms(right, std::slice::from_ref(*realm)));
-    none.into_iter().chain(allowed.map(|realm| (realm.to_string(), realm.to_string()))).collect()
-}
-
 /// Returns the default realm if it is allowed, and otherwise the first option.
 fn preselected_realm(call: &Call, ctx: &AdminContext) -> String {
     let realms = realms(ctx);
     let default = call.shared.node.configuration().settings.default_realm();
     let is_default = |code: &str| default.as_ref().is_some_and(|default| default.as_str() == code);
     let chosen = realms.iter().find(|(code, _)| is_default(code)).or(realms.first());
-    chosen.map(|(code, _)| code.clone()).unwrap_or_default()
+    chosen.map_or("", |(code, _)| *code).to_owned()
 }
 
 /// Returns the skipped and invalid lines, sorted by line number.
@@ -197,14 +161,13 @@ async fn preview_import(
     call: &Call,
     parsed: ParsedFile,
     permit: OwnedSemaphorePermit,
-    fingerprint: &str,
 ) -> Result<Preview, ImportJobError> {
-    let (has_owners, fingerprint) = (parsed.has_owners, fingerprint.to_owned());
+    let has_owners = parsed.has_owners;
     let summary = token_import::summarize(call, parsed, true, permit).await?;
     let line_errors = skipped_lines(&summary);
     let [created, replaced, unchanged] = [summary.created, summary.replaced, summary.unchanged].map(to_u64);
     let Summary { preview: sample, notes, .. } = summary;
-    Ok(Preview { created, replaced, unchanged, line_errors, sample, has_owners, notes, fingerprint })
+    Ok(Preview { created, replaced, unchanged, line_errors, sample, has_owners, notes })
 }
 
 /// Imports the tokens. Streams one progress line per batch if requested; otherwise redirects to the result page.

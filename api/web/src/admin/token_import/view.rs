@@ -45,27 +45,34 @@ pub(crate) struct Preview {
     pub(crate) sample: Vec<PreviewRow>,
     pub(crate) has_owners: bool,
     pub(crate) notes: ImportNotes,
-    /// Fingerprint of the file and options, which ensures that the import matches the preview.
-    pub(crate) fingerprint: String,
 }
 
-pub(crate) struct Import<'a> {
-    pub(crate) ctx: &'a AdminContext,
-    /// The submitted options, which are shown again.
-    pub(crate) params: &'a Params,
+pub(super) struct Upload<'a> {
+    pub(super) ctx: &'a AdminContext,
     /// Empty before an upload, or if the format was not recognized.
-    pub(crate) format: &'a str,
-    pub(crate) realm: &'a str,
-    pub(crate) realms: &'a [(String, String)],
-    pub(crate) file: &'a str,
-    pub(crate) problem: Option<&'a str>,
-    pub(crate) preview: Option<&'a Preview>,
+    pub(super) format: String,
+    pub(super) realm: String,
+    pub(super) file: String,
+    /// Fingerprint of the file and options, which ensures that the import matches the preview.
+    pub(super) fingerprint: String,
     /// Whether the user must select the file again, which is necessary when JavaScript is disabled.
-    pub(crate) must_reselect_file: bool,
+    pub(super) must_reselect_file: bool,
 }
 
-impl Import<'_> {
-    pub(crate) fn render(&self) -> Html {
+/// Returns the realms that the administrator may import into. Importing without a realm is offered only if the
+/// administrator has the permission in all realms.
+pub(super) fn realms(ctx: &AdminContext) -> Vec<(&str, &str)> {
+    let right = "admin/import";
+    let none =
+        ctx.rights.permissions_in_all_realms.contains(right).then_some(("", ctx.say(msg::common_none_yet)));
+    let allowed =
+        ctx.realms().filter(|realm| ctx.rights.has_right_in_realms(right, std::slice::from_ref(*realm)));
+    none.into_iter().chain(allowed.map(|realm| (realm.as_str(), realm.as_str()))).collect()
+}
+
+impl Upload<'_> {
+    /// `params` are the submitted options, which are shown again.
+    pub(super) fn render(&self, params: &Params, problem: Option<&str>, preview: Option<&Preview>) -> Html {
         html! {
             div.work.person {
                 div.head {
@@ -77,7 +84,7 @@ impl Import<'_> {
                     (hidden_input("csrf_token", &self.ctx.csrf))
                     (drop_zone(self.ctx.language))
                     (encryption_fields(self.ctx.language))
-                    div #preview { (self.result()) }
+                    div #preview { (self.result(params, problem, preview)) }
                     (advanced_options(self.ctx.language))
                 }
                 p.soft.small {
@@ -88,19 +95,19 @@ impl Import<'_> {
         }
     }
 
-    fn result(&self) -> Html {
+    fn result(&self, params: &Params, problem: Option<&str>, preview: Option<&Preview>) -> Html {
         html! {
-            (alert(self.problem))
+            (alert(problem))
             @if self.must_reselect_file && !self.file.is_empty() {
                 p { (self.ctx.say(msg::import_select_same_file_again)) }
             }
-            @if let Some(preview) = self.preview { (self.summary(preview)) (notes(self.ctx.language, &preview.notes)) }
+            @if let Some(preview) = preview { (self.summary(preview)) (notes(self.ctx.language, &preview.notes)) }
             @if self.file.is_empty() {
                 button.button.main name="action" value="preview" { (self.ctx.say(msg::common_preview)) }
             } @else {
-                (self.upload_option_fields())
+                (self.option_fields(params, preview))
             }
-            @if let Some(preview) = self.preview {
+            @if let Some(preview) = preview {
                 (line_errors(self.ctx.language, &preview.line_errors, preview.notes.unlisted.total()))
                 (samples(self.ctx.language, &preview.sample))
             }
@@ -108,7 +115,7 @@ impl Import<'_> {
     }
 
     fn summary(&self, preview: &Preview) -> Html {
-        let Preview { created, replaced, unchanged, line_errors: errors, fingerprint, .. } = preview;
+        let Preview { created, replaced, unchanged, line_errors: errors, .. } = preview;
         let (to_import, skipped) =
             (created + replaced, to_u64(errors.len() + preview.notes.unlisted.total()));
         let parts = [
@@ -128,36 +135,33 @@ impl Import<'_> {
             _ => Tone::Warn,
         };
         let buttons = html! {
-            (hidden_input("seen", fingerprint))
+            (hidden_input("seen", &self.fingerprint))
             button.button.main name="action" value="import" { (verb) }
         };
         Note { tone, title: &title, text: &parts.join(" · "), buttons: (to_import > 0).then_some(buttons) }
             .banner()
     }
 
-    fn upload_option_fields(&self) -> Html {
-        let Self { format, realm, .. } = *self;
-        let sent = |name| self.params.text(name).unwrap_or_default();
+    fn option_fields(&self, params: &Params, preview: Option<&Preview>) -> Html {
+        let format = self.format.as_str();
+        let sent = |name| params.text(name).unwrap_or_default();
         let (columns, delimiter, update) = (sent("columns"), sent("delimiter"), sent("update"));
         let mut formats: Vec<(&str, &str)> =
             FORMATS.iter().map(|(code, text)| (*code, self.ctx.say(*text))).collect();
         if format.is_empty() {
             formats.insert(0, ("", self.ctx.say(msg::import_choose)));
         }
-        let realms: Vec<(&str, &str)> =
-            self.realms.iter().map(|(code, name)| (code.as_str(), name.as_str())).collect();
-        let has_owners = self.preview.is_some_and(|preview| preview.has_owners);
-        let needs_table_options = self.preview.is_none() || !columns.is_empty() || !delimiter.is_empty();
-        let has_differences =
-            self.preview.iter().flat_map(|preview| &preview.line_errors).any(|(_, problem)| {
-                matches!(problem, ImportProblem::OtherParameters(_) | ImportProblem::OtherSeed)
-            });
+        let has_owners = preview.is_some_and(|preview| preview.has_owners);
+        let needs_table_options = preview.is_none() || !columns.is_empty() || !delimiter.is_empty();
+        let has_differences = preview.iter().flat_map(|preview| &preview.line_errors).any(|(_, problem)| {
+            matches!(problem, ImportProblem::OtherParameters(_) | ImportProblem::OtherSeed)
+        });
         let states =
             [("true", self.ctx.say(msg::common_enabled)), ("false", self.ctx.say(msg::common_disabled))];
         html! {
             div.pair {
                 (select_field("type", self.ctx.say(msg::import_format), &formats, format))
-                (select_field("realm", self.ctx.say(msg::common_realm), &realms, realm))
+                (select_field("realm", self.ctx.say(msg::common_realm), &realms(self.ctx), &self.realm))
                 (select_field("enable", self.ctx.say(msg::import_initial_status), &states, if sent("enable") == "false" { "false" } else { "true" }))
                 @if format == "google-authenticator" {
                     (text_field("user", self.ctx.say(msg::import_owners_username), "", sent("user")))
@@ -358,18 +362,15 @@ mod tests {
     use super::*;
 
     fn page(language: Language, preview: &Preview) -> String {
-        let import = Import {
-            params: &Params::default(),
-            format: "oathcsv",
-            realm: "",
-            realms: &[(String::new(), "–".to_owned()), ("office".to_owned(), "office".to_owned())],
-            file: "order.csv",
-            problem: None,
-            preview: Some(preview),
-            must_reselect_file: false,
+        let upload = Upload {
             ctx: &AdminContext::with_rights(language, &[]),
+            format: "oathcsv".to_owned(),
+            realm: String::new(),
+            file: "order.csv".to_owned(),
+            fingerprint: String::new(),
+            must_reselect_file: false,
         };
-        import.render().into_string()
+        upload.render(&Params::default(), None, Some(preview)).into_string()
     }
 
     #[test]
