@@ -135,11 +135,11 @@ export function adminForms(cluster, fixtures) {
       prepare: (page, id) => page.locator("[name=file]").setInputFiles(file(`${id},${seedOf(id).toString("hex")}\n`)),
     },
     "restore a token": {
-      source: "admin/undo/review.rs", given: addDeleted, at: (id) => `undo/review?serial=${id}`, press: "Restore", says: "1 token restored",
+      source: "admin/undo.rs", given: addDeleted, at: (id) => `undo/review?serial=${id}`, press: "Restore", says: "1 token restored",
       holds: fixtures.token.bind(fixtures), meanwhile: (id) => call("/admin/purge", { serial: id }), whenStale: /0 tokens restored/,
     },
     "purge a token": {
-      source: "admin/undo/review.rs", given: addDeleted, at: (id) => `undo/purge?serial=${id}`, press: "Purge", says: "purged",
+      source: "admin/undo.rs", given: addDeleted, at: (id) => `undo/purge?serial=${id}`, press: "Purge", says: "purged",
       holds: async (serial) => (await call("/admin/undo/restore", { serial, dry_run: "1" })).restored.length === 0,
       meanwhile: (serial) => call("/admin/undo/restore", { serial }), again: /nothing|no /i,
     },
@@ -305,7 +305,7 @@ export function adminForms(cluster, fixtures) {
       meanwhile: (id) => setSiteName(`${id} Inc.`), again: /changed/,
     },
     "delete old reports": {
-      source: "admin/reports/view.rs", at: () => "reports?ask=forget", press: "Delete", fields: () => ({ date: "2020-01-01" }),
+      source: "admin/reports.rs", at: () => "reports?ask=forget", press: "Delete", fields: () => ({ date: "2020-01-01" }),
       says: "is now the earliest report date", storesNothing: true,
     },
     "unblock an address": {

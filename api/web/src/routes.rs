@@ -48,9 +48,9 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         .add_admin_page("/manage/invitations/new", Any, admin::invitations::handler::new)
         .add_admin_page("/manage/invitations/{id}", Any, admin::invitations::handler::detail_page)
         .add_admin_page("/manage/leavers", Any, admin::leavers::page)
-        .add_admin_page("/manage/undo", Get, admin::undo::handler::list)
-        .add_admin_page("/manage/undo/review", Any, admin::undo::handler::review)
-        .add_admin_page("/manage/undo/purge", Any, admin::undo::handler::purge)
+        .add_admin_page("/manage/undo", Get, admin::undo::list)
+        .add_admin_page("/manage/undo/review", Any, admin::undo::review)
+        .add_admin_page("/manage/undo/purge", Any, admin::undo::purge)
         .add_page("/manage/audit", Get, requires_action(&access::VIEW), admin::audit::handler::list)
         .add_upload_page(
             "/manage/tokens/import",
@@ -83,7 +83,7 @@ fn add_configuration_routes(table: RouteTable) -> RouteTable {
         .add_page("/manage/messages", Get, requires_action(&access::READ), admin::providers::handler::list)
         .add_admin_page("/manage/messages/{type}/new", Any, admin::providers::handler::create)
         .add_admin_page("/manage/messages/{type}/{name}", Any, admin::providers::handler::detail_page)
-        .add_admin_page("/manage/reports", Any, admin::reports::handler::page)
+        .add_admin_page("/manage/reports", Any, admin::reports::page)
         .add_admin_page("/manage/settings", Any, admin::settings::handler::settings)
         .add_admin_page("/manage/administrators", Any, admin::administrators::handler::administrators)
         .add_admin_page("/manage/keys", Any, admin::api_keys::keys)
