@@ -125,7 +125,7 @@ export function adminForms(cluster, fixtures) {
       fields: (id) => ({ otp: codeAt(seedOf(id), 0) }), invalid: { otp: "12345" }, says: "created", again: /not awaiting verification/,
       holds: async (id) => (await fixtures.tokensOf(id)).some((token) => token["LinOtp.Isactive"]),
     },
-    "register a security key": { source: "admin/enroll/devices.rs", testedIn: "passkeys.test.js" },
+    "register a security key": { source: "admin/enroll/view.rs", testedIn: "passkeys.test.js" },
     "send a new link": {
       source: "admin/users/diagnosis.rs", at: (id) => `users/${REALM}/${id}`, press: "Send a new link", says: /link/, issuesAnew: true,
       given: (id) => call("/admin/invite", { ...owner(id), send: "false" }), holds: async (id) => (await fixtures.tokensOf(id)).length === 1,
@@ -178,12 +178,12 @@ export function adminForms(cluster, fixtures) {
       says: "deleted", holds: not(lists("/admins/list")), meanwhile: (username) => call("/admins/roles/set", { username, role: "owner" }),
     },
     "change a role": {
-      source: "admin/administrators/role_view.rs", given: addAdmin, at: (id) => `administrators?ask=role&username=${id}`, press: "Save",
+      source: "admin/administrators/view.rs", given: addAdmin, at: (id) => `administrators?ask=role&username=${id}`, press: "Save",
       prepare: (page) => page.getByLabel(/^Help desk/).check(), says: "has a new role", meanwhile: (username) => call("/admins/roles/remove", { username }),
       holds: async (id) => JSON.stringify(await call("/admins/roles")).match(/\{[^{}]*\}/g).some((role) => role.includes(id) && role.includes("helpdesk")),
     },
     "remove a role": {
-      source: "admin/administrators/role_view.rs", given: addAdmin, at: (id) => `administrators?ask=role&username=${id}`, press: "Remove role",
+      source: "admin/administrators/view.rs", given: addAdmin, at: (id) => `administrators?ask=role&username=${id}`, press: "Remove role",
       says: "no longer has a role", holds: not(lists("/admins/roles")), meanwhile: (username) => call("/admins/roles/set", { username, role: "owner" }),
     },
     "create an API key": {

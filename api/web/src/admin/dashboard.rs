@@ -1,6 +1,5 @@
 //! The start page: logins, enrollment, health and the setup checklist.
 
-mod applications;
 mod card;
 mod chart;
 mod checklist;

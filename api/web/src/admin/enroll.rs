@@ -1,5 +1,4 @@
 //! `/manage/tokens/new`: token enrollment.
 
-mod devices;
 pub(crate) mod handler;
 mod view;

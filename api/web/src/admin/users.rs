@@ -3,6 +3,5 @@
 mod access;
 mod diagnosis;
 pub(crate) mod handler;
-mod networks;
 mod state;
 mod view;

@@ -1,14 +1,16 @@
 //! Renders the audit log, newest entry first.
 
 use maud::{Html, html};
+use tessera_api_ops::audit::labels::reason_label;
+use tessera_api_ops::audit::login_filter::LoginFilter;
 use tessera_api_ops::audit::search_form::{EventFilter, Search, TimeFilter};
 use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::login_method::{LoginMethod, ONE_FACTOR};
+use tessera_core::audit::login_outcome::LoginOutcome;
 use tessera_core::audit::search::timestamp;
 use tessera_core::time::UnixMillis;
 use tessera_texts::{Language, msg, say};
 
-use super::login_filter;
 use crate::admin::context::AdminContext;
 use crate::components::audit_event::{EventKind, method_label};
 use crate::components::pager::Pager;
@@ -91,7 +93,7 @@ impl AuditPage<'_> {
                 (self.form())
                 div #found {
                     input type="hidden" form="seek" name="show" value=(self.search.events.name());
-                    @if let Some(filter) = &self.search.logins { (login_filter::render(self.ctx, filter)) }
+                    @if let Some(filter) = &self.search.logins { (login_filter(self.ctx, filter)) }
                     div.tools {
                         (self.chips())
                         (self.buttons())
@@ -352,6 +354,26 @@ fn columns(language: Language, row: &Row) -> Html {
             }
             dt { (language.say(msg::audit_number)) " " code { "number" } }
             dd { (row.number) }
+        }
+    }
+}
+
+/// Describes the filter of a link from the dashboard, and adds it to the search form so that a search narrows it further.
+fn login_filter(ctx: &AdminContext, filter: &LoginFilter) -> Html {
+    let outcome = match filter.outcome {
+        LoginOutcome::Accepted => ctx.say(msg::common_accepted_logins),
+        LoginOutcome::Rejected(None) => ctx.say(msg::common_rejected_logins),
+        LoginOutcome::Rejected(Some(reason)) => reason_label(ctx.language, reason),
+    };
+    html! {
+        p.login-filter {
+            @for (name, value) in filter.params() { input type="hidden" form="seek" name=(name) value=(value); }
+            b { (outcome) }
+            @if !filter.realms.is_empty() { " · " (filter.realms.join(", ")) }
+            @if let Some(since) = filter.since { " · " (ctx.time(since)) }
+            @if let Some(before) = filter.before { " – " (ctx.time(before)) }
+            @if filter.since.is_some() && filter.before.is_none() { " – " (ctx.say(msg::audit_now)) }
+            " · " a href="/manage/audit" { (ctx.say(msg::audit_clear_filter)) }
         }
     }
 }

@@ -1,19 +1,25 @@
-//! Renders enrollment coverage, locked users and tokens by type.
+//! Renders enrollment by realm and by application, locked users and tokens by type.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use maud::{Html, html};
+use tessera_core::configuration::application::Application;
 use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::user_status::{StatusCounts, UserStatus};
 use tessera_core::record::TokenType;
 use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note, key_figure, percent, ranking_item, share_bar};
+use crate::admin::applications::labels::{badge, enrollment_text};
+use crate::admin::applications::{Statuses, logins_url, url};
+use crate::admin::context::AdminContext;
 use crate::admin::user_list::status_label;
 use crate::components::loaded::Loaded;
 use crate::components::token::type_label;
 use crate::components::{StatusStyle, url_encode};
+use crate::layout::Section;
 
 pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Html {
     let realms = coverage.ready().map_or(&[][..], Vec::as_slice);
@@ -87,4 +93,31 @@ pub(super) fn token_types_card(language: Language, counts: &BTreeMap<TokenType, 
         }
     };
     card("token-types", language.say(msg::dashboard_tokens_by_type), &content)
+}
+
+/// Renders each application's state and enrollment.
+pub(super) fn applications_card(
+    ctx: &AdminContext,
+    applications: &[Arc<Application>],
+    statuses: &Loaded<Statuses>,
+) -> Html {
+    let content = statuses.render(ctx.language, |statuses| html! {
+        ul.application-tiles {
+            @for application in applications {
+                @let (name, status) = (application.name.as_str(), statuses.get(&application.name));
+                li {
+                    div.entry {
+                        h3 { a href=(url(name)) { (name) } }
+                        (badge(ctx.language, &application.record, status))
+                        @if ctx.has_right("audit/view") { a.small href=(logins_url(name)) { (ctx.say(msg::common_logins)) } }
+                    }
+                    @if let Some(counts) = status.and_then(|status| status.enrollment.as_ref()) {
+                        (share_bar(counts.enrolled, counts.members))
+                        p.soft.small { (enrollment_text(ctx.language, counts)) }
+                    }
+                }
+            }
+        }
+    });
+    card("applications", Section::Applications.name(ctx.language), &content)
 }

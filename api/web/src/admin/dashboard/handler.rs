@@ -22,11 +22,11 @@ use tessera_core::settings::branding::HIDE_CHECKLIST_KEY;
 use tessera_texts::{msg, text};
 
 use super::checklist::Checklist;
+use super::enrollment;
 use super::health::{Services, findings_card};
 use super::logins::Logins;
 use super::period::Period;
 use super::resolver_probes::ResolverProbes;
-use super::{applications, enrollment};
 use crate::admin::applications::url as application_url;
 use crate::admin::context::AdminContext;
 use crate::components::loaded::{FULL_TIMEOUT, Loaded, load, loading_timeout};
@@ -73,7 +73,7 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
                 }
                 div.card-row { (logins.chart_card(ctx.language)) (logins.reasons_card(ctx.language)) }
             }
-            @if let Some(statuses) = &statuses { (applications::render(&ctx, &applications, statuses)) }
+            @if let Some(statuses) = &statuses { (enrollment::applications_card(&ctx, &applications, statuses)) }
             div.card-row {
                 @if let Some(coverage) = &coverage { (enrollment::coverage_card(ctx.language, coverage)) }
                 @if let Some(counts) = &token_types { (enrollment::token_types_card(ctx.language, counts)) }

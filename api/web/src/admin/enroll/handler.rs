@@ -24,9 +24,9 @@ use tessera_core::token::init::{EnrollmentDetail, Init};
 use tessera_core::token::serial::NextSerial;
 use tessera_texts::{msg, text};
 
-use super::devices::{pairing_page, passkey_page, recovery_codes_page};
 use super::view::{
-    EnrollForm, EnrollMethod, first_code_form, first_code_page, one_time_secrets_page, scan_page,
+    EnrollForm, EnrollMethod, first_code_form, first_code_page, one_time_secrets_page, pairing_page,
+    passkey_page, recovery_codes_page, scan_page,
 };
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;

@@ -2,6 +2,7 @@
 
 use maud::{Html, html};
 use tessera_core::decide::diagnosis::{Diagnosis, DiagnosisReason};
+use tessera_core::decide::protection::status::ProtectionStatus;
 use tessera_core::decide::system::policy::EffectiveRule;
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
@@ -9,7 +10,6 @@ use tessera_core::import::DEFAULT_DESCRIPTION;
 use tessera_texts::{msg, say};
 
 use super::access::Access;
-use super::networks;
 use crate::admin::audit::view::user_events_url;
 use crate::admin::context::AdminContext;
 use crate::admin::policies::action_labels::action_sentence;
@@ -111,7 +111,7 @@ impl UserPage<'_> {
                     }
                     (self.events.render(self.ctx.language, audit_event::table))
                 }
-                (networks::render(self.ctx, &self.diagnosis.protection))
+                (networks(self.ctx, &self.diagnosis.protection))
                 (self.render_rules())
             }
         }
@@ -230,6 +230,29 @@ impl UserPage<'_> {
             html! { details { summary.soft { (self.ctx.say(msg::common_advanced)) } (section) } }
         } else {
             section
+        }
+    }
+}
+
+/// Renders the familiar networks, and the failures from elsewhere.
+fn networks(ctx: &AdminContext, status: &ProtectionStatus) -> Html {
+    let networks: Vec<String> = status.familiar_networks.iter().map(ToString::to_string).collect();
+    html! {
+        @if !networks.is_empty() {
+            section {
+                div.head { h2 { (ctx.say(msg::user_familiar_networks)) } }
+                p { (networks.join(", ")) }
+                @for token in &status.tokens {
+                    p.soft {
+                        (say!(ctx.language, user_failed_attempts_on_serial, serial = token.serial, attempts = token.attempts))
+                        @if let Some(end) = token.locked_until {
+                            (ctx.say(msg::user_locked_there_until)) (ctx.local_time(end).render_inline(ctx.language)) "."
+                        } @else if token.is_locked {
+                            (ctx.say(msg::user_locked_there_until_unlock))
+                        }
+                    }
+                }
+            }
         }
     }
 }
