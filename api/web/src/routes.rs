@@ -148,7 +148,7 @@ fn add_selfservice_routes(mut table: RouteTable) -> RouteTable {
     let table = table
         .add_page("/selfservice/link", Any, Open, selfservice::enrollment_link::link)
         .add_page("/selfservice/ready", Get, Open, selfservice::enrollment_link::ready_page)
-        .add_page("/selfservice/help", Get, Open, selfservice::account_pages::help)
+        .add_page("/selfservice/help", Get, Open, selfservice::home::help)
         .add_page("/selfservice/language", Post, Open, language::set_language)
         .add_page("/selfservice/logout", Post, Open, sign_out::sign_out)
         .add_page("/selfservice/try/{serial}", Any, User, selfservice::verify_token::verify)

@@ -4,7 +4,6 @@
 //! Forms send their action in the `do` field. The response is a redirect, unless it shows a one-time secret such as
 //! a seed.
 
-pub(crate) mod account_pages;
 pub(crate) mod activity;
 pub(crate) mod application_exit;
 pub(crate) mod context;

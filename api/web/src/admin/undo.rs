@@ -50,7 +50,7 @@ pub(crate) async fn list(mut call: Call) -> Result<Reply, Failure> {
     let request = ListOperations { filter: filter.clone(), limit: LISTED_OPERATIONS_MAX };
     let list = call.run_as_action(LIST_ACTION, request).await?;
 
-    Ok(ctx.page_with_flash(&call, title(ctx.language), &render_list(&ctx, &filter, &list)))
+    Ok(ctx.page_with_flash(&call, ctx.say(msg::common_recent_changes), &render_list(&ctx, &filter, &list)))
 }
 
 /// `ANY /manage/undo/review`.
@@ -100,11 +100,7 @@ pub(crate) async fn purge(call: Call) -> Result<Reply, Failure> {
     }
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     ctx.require_permission("admin/remove")?;
-    Ok(ctx.page(title(ctx.language), &purge_dialog(&ctx, serial), None))
-}
-
-fn title(language: Language) -> &'static str {
-    language.say(msg::common_recent_changes)
+    Ok(ctx.page(ctx.say(msg::common_recent_changes), &purge_dialog(&ctx, serial), None))
 }
 
 /// Returns the parameters that select the same changes as `filter`.
@@ -160,7 +156,7 @@ fn render_list(ctx: &AdminContext, filter: &UndoFilter, list: &OperationList) ->
     let is_range = filter.administrator.is_some() && filter.since.is_some();
     html! {
         div.work.undo {
-            div { (breadcrumbs(&[("/manage/tokens", Section::Tokens.name(ctx.language))], "")) h1 { (title(ctx.language)) } }
+            div { (breadcrumbs(&[("/manage/tokens", Section::Tokens.name(ctx.language))], "")) h1 { (ctx.say(msg::common_recent_changes)) } }
             (retention(ctx, list))
             (search_form(ctx, filter))
             @if may_undo(ctx) && is_range && list.changes > 1 {
@@ -243,7 +239,10 @@ fn row(ctx: &AdminContext, filter: &UndoFilter, summary: &OperationSummary) -> H
 const LISTED_TOKENS_MAX: usize = 100;
 
 fn page(language: Language, heading: &str, content: &Html) -> Html {
-    let parents = [("/manage/tokens", Section::Tokens.name(language)), ("/manage/undo", title(language))];
+    let parents = [
+        ("/manage/tokens", Section::Tokens.name(language)),
+        ("/manage/undo", language.say(msg::common_recent_changes)),
+    ];
     html! { div.work.undo { div { (breadcrumbs(&parents, "")) h1 { (heading) } } (content) } }
 }
 

@@ -37,11 +37,6 @@ pub(crate) fn manual_settings(language: Language, url: &str) -> Html {
     html! { p { (text) } }
 }
 
-/// Returns the warning shown when an administrator chooses a hash algorithm, OTP length or time step.
-pub(crate) const fn parameter_warning(language: Language) -> &'static str {
-    language.say(msg::authenticator_microsoft_authenticator_and_some)
-}
-
 /// Explains how to make the privacyIDEA Authenticator fetch a request.
 pub(crate) const fn refresh_hint(language: Language) -> &'static str {
     language.say(msg::authenticator_if_privacyidea_authenticator_already)

@@ -1,4 +1,4 @@
-//! `/selfservice/`: the user's account status, sign-in methods and troubleshooting links.
+//! `/selfservice/`: the user's account status, sign-in methods and troubleshooting links, and the help page.
 
 use maud::{Html, html};
 use tessera_api_http::call::Call;
@@ -9,9 +9,9 @@ use tessera_core::policy::catalogue::selfservice::{DISABLE, HISTORY};
 use tessera_core::record::{SessionStage, TokenType};
 use tessera_texts::{Label, msg, say};
 
-use super::context::PortalContext;
+use super::context::{PortalContext, public_page};
 use super::enroll;
-use super::layout::{Layout, PortalPage, Viewer, invitation_note};
+use super::layout::{HOME, Layout, PortalPage, Viewer, helpdesk, invitation_note};
 use super::token::TokenCard;
 use super::verify_token::resume_url;
 use crate::components::{Icon, Note, Tone, url_encode};
@@ -118,4 +118,15 @@ fn buttons(viewer: Viewer<'_>, method: &TokenCard) -> Html {
 
 fn replacement_url(method: &TokenCard) -> String {
     format!("/selfservice/new/{}?replaces={}", method.token_type, url_encode(&method.serial))
+}
+
+/// `GET /selfservice/help`.
+pub(crate) async fn help(call: Call) -> Result<Reply, Failure> {
+    public_page(&call, &|viewer, info| {
+        let body =
+            html! { (helpdesk(info)) p.block { a.button href=(HOME) { (viewer.say(msg::common_back)) } } };
+        let lead = viewer.say(msg::portal_after_verifying_identity_help);
+        PortalPage::narrow(viewer.say(msg::portal_help_desk_can_help), lead, body)
+    })
+    .await
 }

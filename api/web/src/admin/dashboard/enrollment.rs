@@ -26,7 +26,7 @@ pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverag
     let sum = |count: fn(StatusCounts) -> u64| realms.iter().map(|realm| count(realm.counts)).sum::<u64>();
     let figure = |url, figure: &str, caption: &str| {
         let is_complete = realms.iter().all(|realm| realm.is_complete);
-        let caption = if is_complete { caption } else { incomplete_label(language) };
+        let caption = if is_complete { caption } else { language.say(msg::common_user_list_incomplete) };
         let figure = if is_complete || sum(|counts| counts.total()) > 0 { figure } else { "?" };
         coverage.render(language, |_| key_figure(Some(url), figure, caption))
     };
@@ -44,10 +44,6 @@ pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverag
         (card("enrolled", language.say(msg::common_users_with_token), &enrolled))
         (card("locked", language.say(msg::dashboard_locked_users), &locked))
     }
-}
-
-const fn incomplete_label(language: Language) -> &'static str {
-    language.say(msg::common_user_list_incomplete)
 }
 
 pub(super) fn coverage_card(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Html {
@@ -72,7 +68,7 @@ fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: 
                     @let (count, label) = (counts.get(Some(status)), status_label(language, status).1.to_lowercase());
                     @if count > 0 { a href={ (url) "&status=" (status.name()) } { (language.number(count)) " " (label) } }
                 }
-                @if !is_complete { (StatusStyle::Warn.badge(&incomplete_label(language))) }
+                @if !is_complete { (StatusStyle::Warn.badge(&language.say(msg::common_user_list_incomplete))) }
             }
         }
     }

@@ -273,7 +273,7 @@ fn advanced_options(language: Language, is_time_based: bool) -> Html {
                     (select_field("timeStep", language.say(msg::common_time_step_seconds), &[("", default_label), ("30", "30"), ("60", "60")], ""))
                 }
             }
-            p.soft { (authenticator::parameter_warning(language)) }
+            p.soft { (language.say(msg::authenticator_microsoft_authenticator_and_some)) }
         }
     }
 }

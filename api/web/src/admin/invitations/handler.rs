@@ -16,7 +16,7 @@ use tessera_core::user::RealmName;
 use tessera_texts::{msg, text};
 
 use super::form::{InvitationForm, Method, OFFERED_TYPES};
-use super::view::{JobPage, job_list, job_url, title};
+use super::view::{JobPage, job_list, job_url};
 use crate::admin::context::AdminContext;
 use crate::admin::user_list::LISTING_TIMEOUT;
 use crate::components::{extract_refusal, problem_text};
@@ -75,7 +75,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let jobs = call.run_as_action("admin/invitations/list", ListInvitationJobs).await?;
     let may_start = ctx.realms().any(|realm| !permitted_types(&ctx, realm).is_empty());
     let content = job_list(&ctx, &jobs, may_start);
-    Ok(ctx.page(title(ctx.language), &content, None))
+    Ok(ctx.page(ctx.say(msg::common_invitations), &content, None))
 }
 
 /// `ANY /manage/invitations/new`.
@@ -154,5 +154,5 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         confirms_revocation: call.params.text("ask") == Some("revoke"),
         ctx: &ctx,
     };
-    Ok(ctx.page(title(ctx.language), &page.render(), None))
+    Ok(ctx.page(ctx.say(msg::common_invitations), &page.render(), None))
 }

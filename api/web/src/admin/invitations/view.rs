@@ -22,13 +22,12 @@ pub(super) fn job_url(id: u32) -> String {
     format!("/manage/invitations/{id}")
 }
 
-pub(super) fn title(language: Language) -> &'static str {
-    language.say(msg::common_invitations)
-}
-
 pub(super) fn parent_links(language: Language) -> Html {
     breadcrumbs(
-        &[("/manage/users", Section::Users.name(language)), ("/manage/invitations", title(language))],
+        &[
+            ("/manage/users", Section::Users.name(language)),
+            ("/manage/invitations", language.say(msg::common_invitations)),
+        ],
         "",
     )
 }
@@ -75,7 +74,7 @@ pub(super) fn job_list(ctx: &AdminContext, jobs: &[Arc<InvitationJobV1>], may_st
             div {
                 (breadcrumbs(&[("/manage/users", Section::Users.name(ctx.language))], ""))
                 div.head {
-                    h1 { (title(ctx.language)) }
+                    h1 { (ctx.say(msg::common_invitations)) }
                     @if may_start { (button("main", "/manage/invitations/new", None, ctx.say(msg::invitation_invite_users_dialog))) }
                 }
             }

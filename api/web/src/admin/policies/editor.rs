@@ -21,8 +21,8 @@ use super::{NEW_POLICY_PATH, lost_rights};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::switch_value;
 use crate::components::{
-    GroupPicker, Icon, Note, Tone, alert, authenticator, button, dropdown, field, hidden_input, impact,
-    select_field, text, url_encode, user_realms,
+    GroupPicker, Icon, Note, Tone, alert, button, dropdown, field, hidden_input, impact, select_field, text,
+    url_encode, user_realms,
 };
 
 /// A concurrent change by another administrator.
@@ -104,7 +104,8 @@ impl Editor<'_> {
             return Html::default();
         }
         let title = language.say(msg::policy_not_every_app_supports);
-        Note::new(Tone::Warn, title, authenticator::parameter_warning(language)).inline()
+        Note::new(Tone::Warn, title, language.say(msg::authenticator_microsoft_authenticator_and_some))
+            .inline()
     }
 
     fn header(&self, language: Language) -> Html {

@@ -94,8 +94,3 @@ pub(crate) fn fields_of(kind: ProviderClass) -> impl Iterator<Item = Field> {
         Some(_) | None => Some(*field),
     })
 }
-
-/// Returns true if the timeout is part of the JSON settings rather than a separate field.
-pub(crate) const fn has_timeout_setting(kind: ProviderClass) -> bool {
-    matches!(kind, ProviderClass::RestSms)
-}

@@ -10,7 +10,7 @@ use tessera_core::record::Channel;
 use tessera_core::secret::url_password::SECRET_MASK;
 use tessera_texts::{Language, msg, say};
 
-use super::fields::{channel_label, class_label, classes, fields_of, has_timeout_setting, recipient};
+use super::fields::{channel_label, class_label, classes, fields_of, recipient};
 use super::view::url;
 use crate::admin::context::AdminContext;
 use crate::admin::forms::{Control, Editor, Field, Group};
@@ -148,7 +148,8 @@ impl Provider<'_> {
         };
         let name = Field::new("name", self.ctx.say(msg::common_name), Control::Text)
             .help(say(msg::provider_letters_digits_and));
-        let control = if has_timeout_setting(self.kind) { Control::Hidden } else { Control::Text };
+        // This class has its timeout among the JSON settings.
+        let control = if self.kind == ProviderClass::RestSms { Control::Hidden } else { Control::Text };
         let timeout = Field::new("timeout", say(msg::provider_timeout_seconds), control)
             .value(self.timeout)
             .help(say(msg::provider_for_example_5_or));
