@@ -21,6 +21,7 @@ use tessera_core::decide::admins::api_key::DeclareApiKey;
 use tessera_core::decide::admins::stored_session::SESSION_SECONDS_MAX;
 use tessera_core::secret::SecretText;
 use tessera_core::settings::is_network;
+use tessera_raft::config::{SnapshotPolicy, Timing};
 use tracing::level_filters::LevelFilter;
 use zeroize::Zeroizing;
 
@@ -29,7 +30,7 @@ pub use self::radius::RadiusSection;
 pub use self::renewal::Renewal;
 pub use self::sections::{
     AdminSection, ClusterSection, HttpSection, HttpTls, JoinToken, LimitsSection, LogFormat, LogSection,
-    MemberConfig, NodeSection, SessionSection, TimingProfile,
+    MemberConfig, NodeSection, SessionSection,
 };
 use self::sections::{DEFAULT_DISABLED_CONTROLLER, PRIVATE_NETWORKS};
 use self::values::{BaseUrl, HostPort, Reader};
@@ -267,8 +268,7 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
         reader.reject("cluster.id", "expected a UUID, e.g. from `uuidgen`");
     }
     let advertise = reader.require::<HostPort>("cluster.advertise").map(|address| address.0);
-    let timing =
-        reader.take_choice("cluster.timing", [("lan", TimingProfile::Lan), ("wan", TimingProfile::Wan)]);
+    let timing = reader.take_choice("cluster.timing", [("lan", Timing::default()), ("wan", Timing::WAN)]);
     let commit_timeout_ms = reader.take_in_range("cluster.commit_timeout_ms", COMMIT_TIMEOUT_MS);
     let snapshot_transactions = reader.take_in_range("cluster.snapshot_transactions", 1_000..=1_000_000_000);
     let checkpoint_seconds = reader.take_in_range("cluster.checkpoint_seconds", 1..=86_400);
@@ -287,11 +287,13 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
             private_key: reader.require_path("cluster.private_key_file"),
         },
         renewal: Renewal::read(reader),
-        timing: timing.unwrap_or(TimingProfile::Lan),
+        timing: timing.unwrap_or_default(),
         commit_timeout: Duration::from_millis(commit_timeout_ms.unwrap_or(5000)),
-        snapshot_transactions: snapshot_transactions.unwrap_or(200_000),
-        snapshot_log_bytes: reader.take_in_range("cluster.snapshot_log_mib", 1..=65_536).unwrap_or(64_u64)
-            * MIB,
+        snapshot: SnapshotPolicy {
+            transaction_threshold: snapshot_transactions.unwrap_or(200_000),
+            log_bytes: reader.take_in_range("cluster.snapshot_log_mib", 1..=65_536).unwrap_or(64_u64) * MIB,
+            ..SnapshotPolicy::default()
+        },
         threads: reader.take_in_range("cluster.threads", 1..=64).unwrap_or(1),
         checkpoint_interval: Duration::from_secs(checkpoint_seconds.unwrap_or(300)),
     }

@@ -30,7 +30,7 @@ use tessera_core::state::txn::{Outcome, Revision, Txn};
 use tessera_core::time::UnixMillis;
 use tessera_core::upgrade;
 use tessera_raft::cluster::{CommitError, Role, State, Store};
-use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Timing};
+use tessera_raft::config::{NodeTls as StoreTls, StoreConfig};
 use tessera_raft::format::format_level::FORMAT_LEVEL;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
@@ -46,7 +46,7 @@ use crate::announcements::disk_and_clock::NodeHealth;
 use crate::announcements::faults::Faults;
 use crate::announcements::member_names::MemberNames;
 use crate::certificates::{self, NodeTls};
-use crate::config::{NodeConfig, TimingProfile};
+use crate::config::NodeConfig;
 use crate::keys::keyring::NodeKeys;
 use crate::keys::{self, KeyCheck, secret_file};
 use crate::request::list_permits::{ListLimiter, ListPermits};
@@ -485,19 +485,12 @@ pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {
         seeds: config.peer_addresses(),
         api_url: config.http.url.clone(),
         zone: config.node.zone.clone(),
-        timing: match cluster.timing {
-            TimingProfile::Lan => Timing::default(),
-            TimingProfile::Wan => Timing { heartbeat_ms: 250, election_min_ms: 800, election_max_ms: 1200 },
-        },
+        timing: cluster.timing,
         commit_timeout: cluster.commit_timeout,
         threads: cluster.threads,
         checkpoint_interval: cluster.checkpoint_interval,
         format_level: format_level(),
-        snapshot: SnapshotPolicy {
-            log_bytes: cluster.snapshot_log_bytes,
-            transaction_threshold: cluster.snapshot_transactions,
-            ..SnapshotPolicy::default()
-        },
+        snapshot: cluster.snapshot,
         ..StoreConfig::new(dir, id, config.node.id, cluster.listen, tls)
     }
 }

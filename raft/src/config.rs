@@ -165,6 +165,11 @@ pub struct Timing {
     pub election_max_ms: u64,
 }
 
+impl Timing {
+    /// For slow disks or multi-site clusters. The default suits a single data centre.
+    pub const WAN: Self = Self { heartbeat_ms: 250, election_min_ms: 800, election_max_ms: 1200 };
+}
+
 impl Default for Timing {
     fn default() -> Self {
         Self { heartbeat_ms: 100, election_min_ms: 300, election_max_ms: 450 }

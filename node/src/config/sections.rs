@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tessera_core::decide::admins::api_key::DeclareApiKey;
 use tessera_core::secret::SecretText;
+use tessera_raft::config::{SnapshotPolicy, Timing};
 
 use super::check_files;
 use super::renewal::Renewal;
@@ -50,13 +51,10 @@ pub struct ClusterSection {
     pub tls: TlsFiles,
     /// Set if the node issues its own certificate.
     pub renewal: Option<Renewal>,
-    pub timing: TimingProfile,
+    pub timing: Timing,
     /// How long a request waits for the cluster.
     pub commit_timeout: Duration,
-    /// Number of transactions that triggers a snapshot.
-    pub snapshot_transactions: u64,
-    /// Log size in bytes that triggers a snapshot.
-    pub snapshot_log_bytes: u64,
+    pub snapshot: SnapshotPolicy,
     /// Number of worker threads for the Raft runtime.
     pub threads: usize,
     /// Time between checkpoints, where the nodes compare their states.
@@ -80,15 +78,6 @@ impl JoinToken {
             }
         }
     }
-}
-
-/// Presets for heartbeat and election timeouts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TimingProfile {
-    /// For a single data centre.
-    Lan,
-    /// For slow disks or multi-site clusters.
-    Wan,
 }
 
 #[derive(Clone, Debug)]

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 use tessera_core::decide::system::doctor::Finding;
+use tessera_node::config::MemberConfig;
 use tessera_node::config::testing::{CLUSTER_ID, configuration, single_node_config};
-use tessera_node::config::{MemberConfig, TimingProfile};
 use tessera_node::{Node, NodeConfig, certificates};
+use tessera_raft::config::Timing;
 use tessera_test_ports::free_ports;
 
 use crate::start::{TEST_TIMEOUT, start, wait_until_ready};
@@ -55,7 +56,7 @@ impl Cluster {
         (config.node.id, config.node.data_dir) = (id, dir.join(format!("data-{id}")));
         config.members.clear();
         config.cluster.bootstrap = false;
-        config.cluster.timing = TimingProfile::Wan;
+        config.cluster.timing = Timing::WAN;
         config.cluster.listen = address.parse().unwrap();
         config.cluster.advertised_address = address.to_owned();
         let files = &mut config.cluster.tls;
