@@ -17,8 +17,7 @@ use tessera_core::secret::SecretText;
 use tessera_raft::cluster::{JoinDecision, JoinRequest, JoinResponse};
 use tokio::time::{Instant, sleep};
 
-use crate::config::AdminSection;
-use crate::config::NodeConfig;
+use crate::config::{AdminSection, NodeConfig};
 use crate::keys::{self, KeyCheck};
 use crate::membership::start_request::{self, StartRequest};
 use crate::node::{Fatal, Node};
@@ -47,15 +46,11 @@ impl JoinOptions {
     fn read(config: &NodeConfig) -> Result<Self, String> {
         let request = StartRequest::read(&config.node.data_dir).map_err(|error| error.to_string())?;
         let mut peers = config.peer_addresses();
-        let mut found = config.cluster.bootstrap;
+        let bootstrap = config.cluster.bootstrap || request == Some(StartRequest::Init);
         let mut token = None;
-        match request {
-            Some(StartRequest::Init) => found = true,
-            Some(StartRequest::Join { peers: more, token: given }) => {
-                peers.extend(more);
-                token = Some(given);
-            }
-            None => {}
+        if let Some(StartRequest::Join { peers: more, token: given }) = request {
+            peers.extend(more);
+            token = Some(given);
         }
         if token.is_none()
             && let Some(configured) = &config.cluster.join_token
@@ -65,20 +60,8 @@ impl JoinOptions {
             );
         }
         peers.remove(&config.cluster.advertised_address);
-        Ok(Self { bootstrap: found, peers, token })
+        Ok(Self { bootstrap, peers, token })
     }
-}
-
-/// The result of one round of join requests to all peers.
-enum JoinOutcome {
-    Admitted,
-    Refused(String),
-    /// All peers replied that they belong to no cluster.
-    NoCluster,
-    /// Some peers are unreachable, and the rest belong to no cluster.
-    Unreachable,
-    /// A cluster exists but cannot commit at the moment.
-    Wait,
 }
 
 /// Joins or creates the cluster. Returns on success or on a fatal error.
@@ -98,10 +81,10 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
         let outcome = request_join(&node, &options).await;
         let should_bootstrap = options.bootstrap && may_bootstrap(&node, &options, &outcome, start);
         match outcome {
-            JoinOutcome::Refused(reason) => return stop_on_rejection(&node, reason),
+            JoinResponse::Refused(reason) => return stop_on_rejection(&node, reason),
             // Being contacted by a cluster indicates a wiped node only if this node bootstraps or has no configured
             // peers. The cluster also contacts a node that is joining normally.
-            JoinOutcome::NoCluster | JoinOutcome::Unreachable
+            JoinResponse::NoCluster | JoinResponse::Unreachable(_)
                 if (options.bootstrap || options.peers.is_empty())
                     && node.store().is_claimed_by_other_cluster() =>
             {
@@ -113,10 +96,10 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
                     return node.fail(Fatal::NotAdmitted(error.to_string()));
                 }
             }
-            JoinOutcome::Admitted => {
+            JoinResponse::Admitted(_) => {
                 tracing::info!(node.id = node.config().node.id, "admitted to the cluster");
             }
-            JoinOutcome::NoCluster | JoinOutcome::Unreachable | JoinOutcome::Wait => {
+            JoinResponse::NoCluster | JoinResponse::Unreachable(_) | JoinResponse::TryAgain => {
                 let text = waiting_message(&options, &outcome);
                 if text != last_logged {
                     tracing::info!("{text}");
@@ -133,14 +116,14 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
 }
 
 /// Returns true if no cluster exists, as far as this node can tell.
-fn may_bootstrap(node: &Node, options: &JoinOptions, outcome: &JoinOutcome, start: Instant) -> bool {
+fn may_bootstrap(node: &Node, options: &JoinOptions, outcome: &JoinResponse, start: Instant) -> bool {
     // A node on an ephemeral port need not wait to be contacted, because no other node can know its address.
     let unknown = node.config().cluster.listen.port() == 0;
     match outcome {
-        JoinOutcome::NoCluster if !options.peers.is_empty() => true,
-        JoinOutcome::NoCluster => unknown || start.elapsed() >= CONTACT_WAIT,
-        JoinOutcome::Unreachable => start.elapsed() >= BOOTSTRAP_PEER_TIMEOUT,
-        JoinOutcome::Admitted | JoinOutcome::Refused(_) | JoinOutcome::Wait => false,
+        JoinResponse::NoCluster if !options.peers.is_empty() => true,
+        JoinResponse::NoCluster => unknown || start.elapsed() >= CONTACT_WAIT,
+        JoinResponse::Unreachable(_) => start.elapsed() >= BOOTSTRAP_PEER_TIMEOUT,
+        JoinResponse::Admitted(_) | JoinResponse::Refused(_) | JoinResponse::TryAgain => false,
     }
 }
 
@@ -162,41 +145,37 @@ fn stop_on_rejection(node: &Node, reason: String) {
     node.fail(fatal);
 }
 
-fn waiting_message(options: &JoinOptions, outcome: &JoinOutcome) -> String {
+fn waiting_message(options: &JoinOptions, outcome: &JoinResponse) -> String {
     if options.peers.is_empty() {
         return "waiting for `tessera cluster init` or `tessera cluster join`: no other node is configured"
             .to_owned();
     }
-    let peers: Vec<&str> = options.peers.iter().map(String::as_str).collect();
-    match outcome {
-        JoinOutcome::Wait => "the cluster cannot admit this node yet; waiting".to_owned(),
-        JoinOutcome::Admitted
-        | JoinOutcome::Refused(_)
-        | JoinOutcome::NoCluster
-        | JoinOutcome::Unreachable => {
-            format!("no cluster found yet at {}; waiting", peers.join(", "))
-        }
+    if *outcome == JoinResponse::TryAgain {
+        return "the cluster cannot admit this node yet; waiting".to_owned();
     }
+    let peers: Vec<&str> = options.peers.iter().map(String::as_str).collect();
+    format!("no cluster found yet at {}; waiting", peers.join(", "))
 }
 
-/// Sends a join request to each peer until one gives a definite answer.
-async fn request_join(node: &Node, options: &JoinOptions) -> JoinOutcome {
-    let mut round = JoinOutcome::NoCluster;
+/// Sends a join request to each peer until one gives a definite answer. `NoCluster` means that all of them said so,
+/// and `Unreachable` that the rest did.
+async fn request_join(node: &Node, options: &JoinOptions) -> JoinResponse {
+    let mut round = JoinResponse::NoCluster;
     for peer in &options.peers {
         match node.store().request_join(peer, options.token.clone()).await {
             JoinResponse::Admitted(genesis) => {
                 return match node.store().admit(genesis).await {
-                    Ok(()) => JoinOutcome::Admitted,
-                    Err(error) => JoinOutcome::Refused(error.to_string()),
+                    Ok(()) => JoinResponse::Admitted(genesis),
+                    Err(error) => JoinResponse::Refused(error.to_string()),
                 };
             }
-            JoinResponse::Refused(text) => return JoinOutcome::Refused(text),
-            JoinResponse::TryAgain => round = JoinOutcome::Wait,
+            refused @ JoinResponse::Refused(_) => return refused,
+            JoinResponse::TryAgain => round = JoinResponse::TryAgain,
             JoinResponse::NoCluster => {}
             JoinResponse::Unreachable(reason) => {
                 tracing::debug!(peer, reason, "peer is unreachable");
-                if matches!(round, JoinOutcome::NoCluster) {
-                    round = JoinOutcome::Unreachable;
+                if round == JoinResponse::NoCluster {
+                    round = JoinResponse::Unreachable(reason);
                 }
             }
         }
