@@ -31,6 +31,7 @@ pub(crate) trait LeaderJob<N = Node>: Send {
 }
 
 pub(crate) type StepResult = Result<Progress, Failure>;
+pub(crate) type JobError = Box<dyn std::error::Error + Send + Sync>;
 
 pub(crate) enum Progress {
     /// Nothing more is due.

@@ -16,7 +16,7 @@ use std::time::Duration;
 use tessera_core::decide::cluster::node_registry::{RetireNode, format_id_list, nodes};
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::record::{NodeEntry, NodesV1};
-use tessera_raft::cluster::{ClusterError, LocalStatus, NodeStatus, Role};
+use tessera_raft::cluster::{LocalStatus, NodeStatus, Role};
 use tokio::time::Instant;
 
 use self::address_probe::AddressProbe;
@@ -25,7 +25,7 @@ pub use self::plan::ChangeRefused;
 use self::plan::{AutopilotSettings, ClusterView, Step};
 use self::voters_file::DeclaredVoters;
 pub use self::zone_warnings::ZoneWarning;
-use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
+use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 /// Interval for polling the members' status.
@@ -101,13 +101,13 @@ impl LeaderJob for Autopilot {
 
 /// Returns true if Raft's membership differs from the node registry in `record`.
 fn needs_reconciling(record: &NodesV1, status: &LocalStatus) -> bool {
-    let desired: BTreeSet<u64> = record
-        .nodes
-        .iter()
-        .filter(|(_, entry)| matches!(entry, NodeEntry::Member(_)))
-        .map(|(id, _)| *id)
-        .collect();
+    let desired = ids_where(record, |entry| matches!(entry, NodeEntry::Member(_)));
     !desired.iter().eq(status.members.keys()) || !desired.iter().eq(status.voters.iter())
+}
+
+/// Returns the IDs of the matching entries, in ascending order.
+fn ids_where(record: &NodesV1, is_match: fn(&NodeEntry) -> bool) -> Vec<u64> {
+    record.nodes.iter().filter(|(_, entry)| is_match(entry)).map(|(id, _)| *id).collect()
 }
 
 fn leader_zone(node: &Node) -> Option<String> {
@@ -124,22 +124,20 @@ fn read_settings(node: &Node) -> AutopilotSettings {
     }
 }
 
-async fn execute(node: &Node, step: Step) -> Result<(), String> {
+async fn execute(node: &Node, step: Step) -> Result<(), JobError> {
     let store = node.store();
-    let text = |error: ClusterError| error.to_string();
     match step {
-        Step::AddLearner(id, member) => store.add_learner(id, member).await.map_err(text),
-        Step::Move(id, member) => store.set_address(id, member).await.map_err(text),
-        Step::Promote(id) => store.promote(id).await.map_err(text),
-        Step::Replace { old, new } => store.replace(old, new).await.map_err(text),
-        Step::Remove(id) => store.remove(id).await.map_err(text),
-        Step::TransferLeadership(id) => store.transfer_leadership(id).await.map_err(text),
-        Step::Retire(id) => match node.run_internal("cluster/autopilot", RetireNode { node: id }).await {
-            Ok(Ok(_)) => Ok(()),
-            Ok(Err(refusal)) => Err(refusal.to_string()),
-            Err(error) => Err(error.to_string()),
-        },
+        Step::AddLearner(id, member) => store.add_learner(id, member).await?,
+        Step::Move(id, member) => store.set_address(id, member).await?,
+        Step::Promote(id) => store.promote(id).await?,
+        Step::Replace { old, new } => store.replace(old, new).await?,
+        Step::Remove(id) => store.remove(id).await?,
+        Step::TransferLeadership(id) => store.transfer_leadership(id).await?,
+        Step::Retire(id) => {
+            node.run_internal("cluster/autopilot", RetireNode { node: id }).await??;
+        }
     }
+    Ok(())
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -203,29 +201,22 @@ impl Node {
         let record = nodes(&*self.store().view());
         let statuses = self.store().cluster_status().await;
         let (voters, live) = voter_and_live_ids(&statuses);
-        let listed = |requested: fn(&NodeEntry) -> bool| {
-            record.nodes.iter().filter(|(_, entry)| requested(entry)).map(|(id, _)| *id).collect()
-        };
         let (missing_voters, voters_file_error) = match DeclaredVoters::read(self).await {
             Ok(declared) => (declared.missing_voters(&statuses), None),
             Err(error) => (Vec::new(), Some(format!("cluster.voters_file is ignored: {error}"))),
         };
+        let states: Vec<_> =
+            statuses.iter().map(|status| membership_state(&record, &voters, &live, status)).collect();
         Members {
             names: self.inner.member_names.update(&statuses),
             missing_voters,
             voters_file_error,
-            expected: listed(|entry| matches!(entry, NodeEntry::Expected)),
-            invited_nodes: listed(|entry| matches!(entry, NodeEntry::Invited(_))),
+            expected: ids_where(&record, |entry| matches!(entry, NodeEntry::Expected)),
+            invited_nodes: ids_where(&record, |entry| matches!(entry, NodeEntry::Invited(_))),
             failure_tolerance: redundancy::failure_tolerance(&statuses),
             findings: redundancy::findings(&record, &statuses),
             zone_warnings: zone_warnings::warnings(&statuses, leader_zone(self).as_deref()),
-            nodes: statuses
-                .into_iter()
-                .map(|status| {
-                    let condition = membership_state(&record, &voters, &live, &status);
-                    (status, condition)
-                })
-                .collect(),
+            nodes: statuses.into_iter().zip(states).collect(),
         }
     }
 
@@ -253,23 +244,16 @@ impl Node {
     pub async fn check_may_lead(&self, node: u64) -> Result<(), ChangeRefused> {
         let answers = self.store().cluster_status().await;
         let (voters, live) = voter_and_live_ids(&answers);
-        if !voters.contains(&node) {
-            let known = format_id_list(voters.iter().copied());
-            return Err(ChangeRefused(format!(
-                "node {node} is not a voter and cannot become leader; voters: {known}"
-            )));
-        }
-        if answers.iter().any(|status| status.id == node && status.quarantined) {
-            return Err(ChangeRefused(format!(
-                "node {node} is quarantined and cannot become leader: replace it"
-            )));
-        }
-        if !live.contains(&node) {
-            return Err(ChangeRefused(format!(
-                "node {node} is unreachable and cannot become leader: start it first"
-            )));
-        }
-        Ok(())
+        let refusal = if !voters.contains(&node) {
+            format!("node {node} is not a voter and cannot become leader; voters: {}", format_id_list(voters))
+        } else if answers.iter().any(|status| status.id == node && status.quarantined) {
+            format!("node {node} is quarantined and cannot become leader: replace it")
+        } else if !live.contains(&node) {
+            format!("node {node} is unreachable and cannot become leader: start it first")
+        } else {
+            return Ok(());
+        };
+        Err(ChangeRefused(refusal))
     }
 }
 
@@ -296,6 +280,3 @@ fn membership_state(
         ),
     }
 }
-
-/// Maps each member to the time at which a condition became true.
-type NodeTimestamps = BTreeMap<u64, Instant>;

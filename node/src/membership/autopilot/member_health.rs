@@ -5,60 +5,46 @@ use std::collections::BTreeMap;
 use tessera_raft::cluster::{MAX_PROMOTION_LAG, NodeStatus};
 use tokio::time::Instant;
 
-use super::NodeTimestamps;
 use super::plan::Health;
 
 /// Member health observed since this node became leader.
 #[derive(Debug, Default)]
-pub(super) struct HealthTracker {
-    healthy_since: NodeTimestamps,
-    unreachable_since: NodeTimestamps,
-    lag: BTreeMap<u64, Option<u64>>,
+pub(super) struct HealthTracker(BTreeMap<u64, Observed>);
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Observed {
+    healthy_since: Option<Instant>,
+    unreachable_since: Option<Instant>,
+    lag: Option<u64>,
 }
 
 impl HealthTracker {
     /// Records one round of statuses. `lag` returns a member's replication lag.
     pub(super) fn record(&mut self, answers: &[NodeStatus], now: Instant, lag: impl Fn(u64) -> Option<u64>) {
-        self.lag = answers.iter().map(|status| (status.id, lag(status.id))).collect();
-        self.healthy_since.retain(|id, _| self.lag.contains_key(id));
-        self.unreachable_since.retain(|id, _| self.lag.contains_key(id));
+        let earlier = std::mem::take(&mut self.0);
         for status in answers {
-            let id = status.id;
-            let close = self.lag.get(&id).copied().flatten().is_some_and(|lag| lag < MAX_PROMOTION_LAG);
-            track_condition_start(
-                &mut self.healthy_since,
-                id,
-                now,
-                status.is_live() && !status.quarantined && close,
-            );
-            track_condition_start(&mut self.unreachable_since, id, now, !status.reachable);
+            let (earlier, lag) = (earlier.get(&status.id).copied().unwrap_or_default(), lag(status.id));
+            let is_close = lag.is_some_and(|lag| lag < MAX_PROMOTION_LAG);
+            let is_healthy = status.is_live() && !status.quarantined && is_close;
+            let healthy_since = is_healthy.then(|| earlier.healthy_since.unwrap_or(now));
+            let unreachable_since = (!status.reachable).then(|| earlier.unreachable_since.unwrap_or(now));
+            self.0.insert(status.id, Observed { healthy_since, unreachable_since, lag });
         }
     }
 
     /// Resets a member's healthy-since timestamp.
     pub(super) fn reset_health(&mut self, id: u64) {
-        self.healthy_since.remove(&id);
+        self.0.entry(id).and_modify(|member| member.healthy_since = None);
     }
 
     pub(super) fn health(&self, now: Instant) -> BTreeMap<u64, Health> {
-        let time =
-            |since: &NodeTimestamps, id: &u64| since.get(id).map(|at| now.saturating_duration_since(*at));
-        self.lag
-            .iter()
-            .map(|(id, lag)| {
-                let healthy_for = time(&self.healthy_since, id);
-                (*id, Health { healthy_for, unreachable_for: time(&self.unreachable_since, id), lag: *lag })
-            })
-            .collect()
-    }
-}
-
-/// Records when a condition became true, and clears the time when it is false.
-fn track_condition_start(since: &mut NodeTimestamps, id: u64, now: Instant, condition: bool) {
-    if condition {
-        since.entry(id).or_insert(now);
-    } else {
-        since.remove(&id);
+        let time = |since: Option<Instant>| since.map(|at| now.saturating_duration_since(at));
+        let health = |member: &Observed| Health {
+            healthy_for: time(member.healthy_since),
+            unreachable_for: time(member.unreachable_since),
+            lag: member.lag,
+        };
+        self.0.iter().map(|(id, member)| (*id, health(member))).collect()
     }
 }
 
