@@ -2,7 +2,6 @@
 //! of the others (`tessera_core::decide::directory::absences`).
 
 use std::collections::BTreeSet;
-use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +12,7 @@ use tessera_core::state::is_level_current;
 use tessera_core::user::ResolverSpec;
 use tokio::time::Instant;
 
-use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
+use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const ACTION: &str = "users/absences";
@@ -63,7 +62,7 @@ fn shared_realms(node: &Node) -> Covered {
 }
 
 /// Returns false if a resolver was unavailable.
-async fn look_up(node: &Node, realms: &Realms) -> Result<bool, Box<dyn Error + Send + Sync>> {
+async fn look_up(node: &Node, realms: &Realms) -> Result<bool, JobError> {
     let mut is_complete = true;
     for all in realms {
         let (resolvers, names) =

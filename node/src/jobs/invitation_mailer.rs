@@ -13,7 +13,7 @@ use tessera_core::message::Urgency;
 use tokio::time::{Instant, sleep};
 
 use crate::jobs::background_mail::{BATCH_TIME_MAX, deliver};
-use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
+use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::{MAX_BACKGROUND_EMAILS, Node};
 
 const AUDIT_ACTION: &str = "admin/invite";
@@ -37,7 +37,7 @@ impl LeaderJob for InvitationMailer {
         let Some(job) = self.waiting.pop_front() else { return Ok(Progress::Idle) };
         advance(node, job).await.map_err(|error| {
             tracing::warn!(job, %error, "failed to advance an invitation job, will retry");
-            Failure::Logged
+            Failure
         })?;
         Ok(Progress::More)
     }
@@ -47,7 +47,7 @@ impl LeaderJob for InvitationMailer {
     }
 }
 
-async fn advance(node: &Node, job: u32) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+async fn advance(node: &Node, job: u32) -> Result<(), JobError> {
     let Some(batch) = node.run_internal(AUDIT_ACTION, PrepareBatch { job }).await?? else { return Ok(()) };
     let mut request = RecordDeliveries { batch: batch.id, results: Vec::new() };
     let started = Instant::now();

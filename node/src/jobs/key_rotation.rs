@@ -2,14 +2,12 @@
 
 pub(crate) mod status;
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_core::decide::cluster::key_rotation::{Reseal, current_key, stale_records};
 use tessera_core::record::Key;
 use tessera_core::secret::KeyId;
 use tessera_core::state::txn::Revision;
-use tessera_raft::cluster::State;
 use tokio::task::spawn_blocking;
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
@@ -47,7 +45,7 @@ impl LeaderJob for KeyRotation {
                     secrets = left,
                     "failed to re-encrypt some secrets that use an old cluster key"
                 );
-                return Err(Failure::Logged);
+                return Err(Failure);
             }
             // Leadership was lost or the cluster is unavailable. Retry in the next round.
             None => {}
@@ -60,8 +58,9 @@ impl LeaderJob for KeyRotation {
 async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
     let (mut after, mut done, mut unreadable): (Option<Key>, u64, u64) = (None, 0, 0);
     loop {
-        let state = node.store().view();
-        let found = find_records_with_old_key(state, after.clone(), current).await?;
+        let (state, start) = (node.store().view(), after.clone());
+        let found =
+            spawn_blocking(move || stale_records(&*state, start.as_ref(), current, SCAN_LIMIT)).await.ok()?;
         let Some(last) = found.last().cloned() else { break };
         // Several of these records could exceed the size limit of a transaction.
         let is_large = |key: &Key| matches!(key, Key::ConfigChange(_) | Key::Resolver(_));
@@ -99,12 +98,4 @@ async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
         );
     }
     Some(unreadable)
-}
-
-async fn find_records_with_old_key(
-    state: Arc<State>,
-    after: Option<Key>,
-    current: KeyId,
-) -> Option<Vec<Key>> {
-    spawn_blocking(move || stale_records(&*state, after.as_ref(), current, SCAN_LIMIT)).await.ok()
 }

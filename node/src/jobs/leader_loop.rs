@@ -40,37 +40,25 @@ pub(crate) enum Progress {
     More,
 }
 
-/// A failed step, as it is logged: a message and an error.
-pub(crate) enum Failure {
-    Debug(&'static str, String),
-    Warning(&'static str, String),
-    Error(&'static str, String),
-    /// The job has logged it, with fields of its own.
-    Logged,
-}
+/// A failed step that has been logged, either by a constructor or by the job, with fields of its own.
+pub(crate) struct Failure;
 
 impl Failure {
-    /// A failure that is routine, as during an election, or that has already been reported.
-    pub(crate) fn debug(message: &'static str, error: &dyn Display) -> Self {
-        Self::Debug(message, error.to_string())
+    /// Logs a failure that is routine, as during an election, or that has already been reported.
+    pub(crate) fn debug(message: &str, error: &dyn Display) -> Self {
+        tracing::debug!(%error, "{message}");
+        Self
     }
 
-    pub(crate) fn warning(message: &'static str, error: &dyn Display) -> Self {
-        Self::Warning(message, error.to_string())
+    pub(crate) fn warning(message: &str, error: &dyn Display) -> Self {
+        tracing::warn!(%error, "{message}");
+        Self
     }
 
-    /// A failure that lasts until an operator acts.
-    pub(crate) fn error(message: &'static str, error: &dyn Display) -> Self {
-        Self::Error(message, error.to_string())
-    }
-
-    fn log(&self) {
-        match self {
-            Self::Debug(message, error) => tracing::debug!(%error, "{message}"),
-            Self::Warning(message, error) => tracing::warn!(%error, "{message}"),
-            Self::Error(message, error) => tracing::error!(%error, "{message}"),
-            Self::Logged => {}
-        }
+    /// Logs a failure that lasts until an operator acts.
+    pub(crate) fn error(message: &str, error: &dyn Display) -> Self {
+        tracing::error!(%error, "{message}");
+        Self
     }
 }
 
@@ -94,10 +82,7 @@ async fn repeat<N, Job: LeaderJob<N>>(node: N, is_leader: fn(&N) -> bool, mut jo
             Ok(Progress::Idle) => sleep(Job::INTERVAL).await,
             // A job whose steps never wait must still be stoppable.
             Ok(Progress::More) => yield_now().await,
-            Err(failure) => {
-                failure.log();
-                sleep(Job::RETRY_DELAY).await;
-            }
+            Err(Failure) => sleep(Job::RETRY_DELAY).await,
         }
     }
 }

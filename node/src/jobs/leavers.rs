@@ -10,7 +10,7 @@ use tessera_core::decide::usage::idle::job_state;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{DirectoryProblem, LeaversRunV1, LeaversV1, PlanId};
 
-use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
+use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 use crate::request::RunError;
 
@@ -40,7 +40,7 @@ impl LeaderJob for Leavers {
     }
 }
 
-async fn advance(node: &Node, job: &LeaversV1) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+async fn advance(node: &Node, job: &LeaversV1) -> Result<(), JobError> {
     let configuration = node.configuration();
     if TrackRecording::is_needed(&*node.store().view(), &configuration.settings) {
         return Ok(node.run_internal(PLAN_ACTION, TrackRecording).await??);

@@ -9,7 +9,7 @@ use tessera_core::decide::rollout::sending::Delivery;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::jobs::background_mail::{BATCH_TIME_MAX, deliver};
-use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
+use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const AUDIT_ACTION: &str = "notice/send";
@@ -38,7 +38,7 @@ impl LeaderJob for NoticeMailer {
     }
 }
 
-async fn send_batch(node: &Node) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+async fn send_batch(node: &Node) -> Result<(), JobError> {
     let interval = Duration::from_secs(60) / node.configuration().settings.notices_per_minute();
     let (mut results, mut next_batch_at) = (FinishNotices::default(), Instant::now());
     let batch = node.run_internal(AUDIT_ACTION, PrepareNotices).await??;

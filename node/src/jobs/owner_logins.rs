@@ -1,13 +1,12 @@
 //! Looks up the logins of token owners who were given only by ID (`tessera_core::decide::tokens::ownership::owner_logins`).
 
 use std::collections::BTreeSet;
-use std::error::Error;
 use std::time::Duration;
 
 use tessera_core::decide::tokens::ownership::owner_logins::{RecordLogins, tokens_without_login};
 use tokio::task::spawn_blocking;
 
-use super::leader_loop::{Failure, LeaderJob, Progress, StepResult};
+use super::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
 const BATCH_SIZE: usize = 200;
@@ -33,7 +32,7 @@ impl LeaderJob for OwnerLogins {
 }
 
 /// Returns false if a resolver was unavailable.
-async fn record_logins(node: &Node) -> Result<bool, Box<dyn Error + Send + Sync>> {
+async fn record_logins(node: &Node) -> Result<bool, JobError> {
     let (state, mut unavailable) = (node.store().view(), BTreeSet::new());
     for serials in spawn_blocking(move || tokens_without_login(&*state)).await?.chunks(BATCH_SIZE) {
         let request = RecordLogins { serials: serials.to_vec(), unavailable };

@@ -29,6 +29,6 @@ impl LeaderJob for RoleBinding {
                 unavailable.insert(resolver);
             }
         }
-        if unavailable.is_empty() { Ok(Progress::Idle) } else { Err(Failure::Logged) }
+        if unavailable.is_empty() { Ok(Progress::Idle) } else { Err(Failure) }
     }
 }
