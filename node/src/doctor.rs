@@ -5,8 +5,8 @@ use tessera_core::decide::cluster::backup_audit::last_backup;
 use tessera_core::decide::cluster::backup_jobs::backup_nodes;
 use tessera_core::decide::cluster::setup_issuers::keys_without_node;
 use tessera_core::decide::system::doctor::{
-    CheckConfiguration, CheckWithoutDirectories, ClusterFacts, Finding, NodeFacts, audit_log, check_cluster,
-    check_connection_faults, check_invitations, check_leavers, check_sinks, check_tokens,
+    CheckConfiguration, CheckWithoutDirectories, ClusterFacts, Finding, KeyFileState, NodeFacts, audit_log,
+    check_cluster, check_connection_faults, check_invitations, check_leavers, check_sinks, check_tokens,
 };
 use tessera_core::decide::users::resolver_overview::GetResolverOverview;
 use tessera_core::decision::facts::Caller;
@@ -16,7 +16,7 @@ use tokio::task::spawn_blocking;
 use crate::announcements::disk_and_clock::NodeHealth;
 use crate::announcements::{self, certificate_expiry, faults, shared_keys};
 use crate::membership::autopilot::Members;
-use crate::node::{Node, key_loader};
+use crate::node::Node;
 use crate::request::RunError;
 
 /// [`CheckConfiguration`] without the permission check.
@@ -110,7 +110,7 @@ impl Node {
             certificates: certificate_expiry::parse_announcement(&status.announcement),
             https_issuer: announcements::value(&status.announcement, "https_issuer").map(str::to_owned),
             shared_keys: shared_keys::parse_announcement(&status.announcement),
-            key_file: key_loader::parse_announcement(&status.announcement),
+            key_file: announcements::value(&status.announcement, "keyfile").and_then(KeyFileState::named),
             audit_problem: NodeHealth::from_announcement(&status.announcement).audit,
             url: status.api_url,
         });

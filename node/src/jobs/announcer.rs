@@ -19,7 +19,7 @@ pub(crate) async fn announce_periodically(node: Node) {
 }
 
 pub(super) fn announce(node: &Node) {
-    let (keys, key_file) = (node.keys().announcement(), node.inner.key_loader.announcement());
+    let (keys, key_file) = (node.keys().announcement(), node.inner.key_loader.state().name());
     let health = NodeHealth::measure(node.store()).announcement();
     let certificates = node.certificates().announcement();
     let name = member_names::announcement(node.name());
@@ -28,7 +28,7 @@ pub(super) fn announce(node: &Node) {
     let faults = faults::announcement(&[node.faults().current(), failing_providers(node)].concat());
     let shared = shared_keys::announcement(&node.config().http);
     node.store().set_announcement(format!(
-        "{keys} {key_file} {health} {certificates} {issuer} {shared} address={address} {faults} {name}"
+        "{keys} keyfile={key_file} {health} {certificates} {issuer} {shared} address={address} {faults} {name}"
     ));
 }
 

@@ -15,13 +15,6 @@ use crate::keys::{ClusterKeys, KeyFileError, StoredKeys, WrappedKeys};
 const RETRY_DELAY_MIN: Duration = Duration::from_secs(1);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
 
-const ANNOUNCEMENTS: [(KeyFileState, &str); 4] = [
-    (KeyFileState::Plain, "keyfile=plain"),
-    (KeyFileState::AwaitingWrap, "keyfile=awaiting-wrap"),
-    (KeyFileState::Wrapped, "keyfile=wrapped"),
-    (KeyFileState::Unreadable, "keyfile=unreadable"),
-];
-
 #[derive(Debug)]
 pub(crate) struct KeyLoader {
     /// Locked while waiting for the HSM, so only the reload job may use it.
@@ -91,22 +84,14 @@ impl KeyLoader {
         self.status.lock().method
     }
 
-    /// Returns the word that tells other nodes about the state of the key file.
-    pub(crate) fn announcement(&self) -> &'static str {
-        let state = match *self.status.lock() {
+    pub(crate) fn state(&self) -> KeyFileState {
+        match *self.status.lock() {
             Status { is_readable: false, .. } => KeyFileState::Unreadable,
             Status { method: Some(_), .. } => KeyFileState::Wrapped,
             Status { .. } if self.is_wrap_configured => KeyFileState::AwaitingWrap,
             Status { .. } => KeyFileState::Plain,
-        };
-        ANNOUNCEMENTS.iter().find(|(known, _)| *known == state).map_or("", |(_, word)| word)
+        }
     }
-}
-
-/// Returns `None` for unreachable nodes and for versions that do not announce the state.
-pub(crate) fn parse_announcement(text: &str) -> Option<KeyFileState> {
-    let is_announced = |word: &str| text.split_whitespace().any(|announced| announced == word);
-    ANNOUNCEMENTS.into_iter().find(|(_, word)| is_announced(word)).map(|(state, _)| state)
 }
 
 impl Cache {

@@ -13,6 +13,7 @@ use cryptoki::session::{Session, UserType};
 use cryptoki::slot::Slot;
 use cryptoki::types::AuthPin;
 use data_encoding::BASE64;
+use tessera_core::named_enum;
 use zeroize::Zeroizing;
 
 /// The argument that makes the program call [`run_helper`].
@@ -21,10 +22,12 @@ pub const HELPER_FLAG: &str = "--pkcs11-helper";
 const REPLY_PREFIX: &str = "tessera-reply ";
 const REQUEST_BYTES_MAX: u64 = 64 * 1024;
 
-#[derive(Clone, Copy)]
-pub(super) enum Operation {
-    Encrypt,
-    Decrypt,
+named_enum! {
+    #[derive(Clone, Copy)]
+    pub(super) enum Operation {
+        Encrypt = "encrypt",
+        Decrypt = "decrypt",
+    }
 }
 
 pub(super) struct Request<'a> {
@@ -86,10 +89,7 @@ pub(super) fn parse_reply(output: &[u8]) -> Option<Reply> {
 impl<'a> Request<'a> {
     /// Returns the IV, five NUL-terminated strings and the data.
     pub(super) fn encode(&self) -> Zeroizing<Vec<u8>> {
-        let operation = match self.operation {
-            Operation::Encrypt => "encrypt",
-            Operation::Decrypt => "decrypt",
-        };
+        let operation = self.operation.name();
         let fields = Zeroizing::new(
             [operation, self.module, self.token_label, self.key_label, self.pin, ""].join("\0"),
         );
@@ -100,11 +100,7 @@ impl<'a> Request<'a> {
         let (iv, rest) = bytes.split_first_chunk()?;
         let mut fields = rest.splitn(6, |byte| *byte == 0);
         let mut text = || std::str::from_utf8(fields.next()?).ok();
-        let operation = match text()? {
-            "encrypt" => Operation::Encrypt,
-            "decrypt" => Operation::Decrypt,
-            _ => return None,
-        };
+        let operation = Operation::named(text()?)?;
         let (module, token_label, key_label, pin) = (text()?, text()?, text()?, text()?);
         Some(Self { operation, module, token_label, key_label, pin, iv: *iv, data: fields.next()? })
     }

@@ -22,14 +22,10 @@ const CLEANUP_TIMEOUT: Duration = Duration::from_secs(2);
 const ENCODED_KEY_CHARS: usize = 43;
 
 type Output = Zeroizing<Vec<u8>>;
+type Outcome = Result<Output, WrapError>;
 
 /// Returns the command's standard output. Errors call it `name`, and quote its standard error if that is piped.
-pub(super) fn run(
-    mut command: Command,
-    name: &str,
-    input: &[u8],
-    limit: Duration,
-) -> Result<Output, WrapError> {
+pub(super) fn run(mut command: Command, name: &str, input: &[u8], limit: Duration) -> Outcome {
     // With its own process group, a script's children can be killed along with it.
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).current_dir("/").process_group(0);
     // Our own variables may hold passwords.
@@ -42,26 +38,15 @@ pub(super) fn run(
     let result = std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().spawn_scoped(scope, || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            runtime.block_on(supervise(command, input, limit))
+            runtime.block_on(supervise(command, name, input, limit))
         })?;
         thread.join().unwrap_or_else(|_| Err(io::Error::other("the supervising thread panicked")))
     });
-    let program = name.to_owned();
-    match result {
-        Ok(Outcome::Success(output)) => Ok(output),
-        Ok(Outcome::Failure(status, message)) => Err(WrapError::Failed { program, status, message }),
-        Ok(Outcome::Timeout) => Err(WrapError::Timeout { program, timeout: limit }),
-        Err(source) => Err(WrapError::Run { program, source }),
-    }
+    result.map_err(|source| WrapError::Run { program: name.to_owned(), source })?
 }
 
-enum Outcome {
-    Success(Output),
-    Failure(ExitStatus, String),
-    Timeout,
-}
-
-async fn supervise(command: Command, input: &[u8], limit: Duration) -> io::Result<Outcome> {
+/// The outer error means that the command could not be run.
+async fn supervise(command: Command, name: &str, input: &[u8], limit: Duration) -> io::Result<Outcome> {
     let mut child = tokio::process::Command::from(command).spawn()?;
     let message = tokio::spawn(read_message(child.stderr.take()));
     let result = timeout(limit, exchange(&mut child, input)).await;
@@ -71,13 +56,14 @@ async fn supervise(command: Command, input: &[u8], limit: Duration) -> io::Resul
         let _ = kill_process_group(group, Signal::KILL);
         let _ = timeout(CLEANUP_TIMEOUT, child.wait()).await;
     }
-    let Ok(result) = result else { return Ok(Outcome::Timeout) };
+    let program = name.to_owned();
+    let Ok(result) = result else { return Ok(Err(WrapError::Timeout { program, timeout: limit })) };
     let (status, output) = result?;
     if status.success() {
-        return Ok(Outcome::Success(output));
+        return Ok(Ok(output));
     }
     let message = timeout(CLEANUP_TIMEOUT, message).await.ok().and_then(Result::ok);
-    Ok(Outcome::Failure(status, message.unwrap_or_default()))
+    Ok(Err(WrapError::Failed { program, status, message: message.unwrap_or_default() }))
 }
 
 async fn exchange(child: &mut Child, input: &[u8]) -> io::Result<(ExitStatus, Output)> {

@@ -31,14 +31,16 @@ pub struct NodeFacts {
     pub audit_problem: Option<AuditProblem>,
 }
 
-/// What a node found when it last loaded its cluster key file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyFileState {
-    Plain,
-    /// Plain, although the node is configured to use an HSM or KMS.
-    AwaitingWrap,
-    Wrapped,
-    Unreadable,
+crate::named_enum! {
+    /// What a node found when it last loaded its cluster key file.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum KeyFileState {
+        Plain = "plain",
+        /// Plain, although the node is configured to use an HSM or KMS.
+        AwaitingWrap = "awaiting-wrap",
+        Wrapped = "wrapped",
+        Unreadable = "unreadable",
+    }
 }
 
 /// The cluster status as seen by one node.
