@@ -32,20 +32,16 @@ pub(crate) use restore::{decide_offline, target};
 pub(crate) use stream::required_keys;
 pub use stream::{BackupStream, StartBackupError};
 
-use crate::keys::{KeyFileError, KeyLineProblem, StoredKeys, secret_file};
+use crate::keys::secret_file::{self, FileError, io_error};
+use crate::keys::{KeyFileError, KeyLineProblem, StoredKeys};
 use container::{Decryptor, Encryptor};
 
 const KEY_FILE_BYTES_MAX: u32 = 64 * 1024;
 
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
-    #[error("cannot {action} {}", path.display())]
-    Io {
-        action: &'static str,
-        path: PathBuf,
-        #[source]
-        source: io::Error,
-    },
+    #[error(transparent)]
+    File(#[from] FileError),
     /// The encrypted container is invalid, or the secret is wrong.
     #[error("{}: {problem}", path.display())]
     Container { path: PathBuf, problem: ContainerError },
@@ -78,15 +74,11 @@ pub enum BackupError {
     NoEntropy(#[from] crate::keys::entropy::NoEntropy),
 }
 
-fn io_error(action: &'static str, path: &Path) -> impl Fn(io::Error) -> BackupError {
-    move |source| BackupError::Io { action, path: path.to_owned(), source }
-}
-
 fn container_error(path: &Path) -> impl Fn(ContainerError) -> BackupError {
     move |problem| {
         let path = path.to_owned();
         if let ContainerError::Io { action, source } = problem {
-            return BackupError::Io { action, path, source };
+            return FileError::Io { action, path, source }.into();
         }
         BackupError::Container { path, problem }
     }
@@ -139,7 +131,7 @@ impl BackupWriter {
             None => Zeroizing::new(String::new()),
         };
         if path.exists() {
-            return Err(io_error("write", path)(io::ErrorKind::AlreadyExists.into()));
+            return Err(io_error("write", path)(io::ErrorKind::AlreadyExists.into()).into());
         }
         let temp = PartFile(path.with_added_extension("part"));
         let out = secret_file::create_private_file(&temp.0).map_err(io_error("write", &temp.0))?;
@@ -153,7 +145,7 @@ impl BackupWriter {
 
     /// Appends a chunk of the archive.
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
-        self.encryptor.write_all(bytes).map_err(io_error("write", &self.temp.0))
+        Ok(self.encryptor.write_all(bytes).map_err(io_error("write", &self.temp.0))?)
     }
 
     pub(crate) fn write_archive(&mut self, state: &State, header: &ArchiveHeader) -> Result<(), BackupError> {
@@ -219,13 +211,8 @@ fn open(path: &Path, secret: &BackupSecret) -> Result<OpenedBackup, BackupError>
     if u32::try_from(read) != Ok(length) {
         return Err(container_error(path)(ContainerError::Truncated));
     }
-    let keys = match length {
-        0 => None,
-        _ => {
-            let keys = StoredKeys::parse(&text);
-            Some(keys.map_err(|(line, problem)| BackupError::CorruptKeyFile { line, problem })?)
-        }
-    };
+    let keys = (length > 0).then(|| StoredKeys::parse(&text)).transpose();
+    let keys = keys.map_err(|(line, problem)| BackupError::CorruptKeyFile { line, problem })?;
     let archive = ArchiveReader::open(input).map_err(archive_error(path))?;
     Ok(OpenedBackup { archive, keys })
 }

@@ -79,7 +79,7 @@ pub(crate) fn remove_if_present(path: &Path) -> io::Result<()> {
     }
 }
 
-fn io_error<'a>(action: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FileError + use<'a> {
+pub(crate) fn io_error(action: &'static str, path: &Path) -> impl Fn(io::Error) -> FileError {
     move |source| FileError::Io { action, path: path.to_owned(), source }
 }
 

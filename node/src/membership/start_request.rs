@@ -10,9 +10,11 @@ use std::path::{Path, PathBuf};
 
 use tessera_core::secret::SecretText;
 
-use crate::keys::secret_file::{self, FileError};
+use crate::keys::secret_file::{self, FileError, io_error};
 
 const FIRST_LINE: &str = "tessera-start 1";
+const REFUSAL_FILE: &str = "start-refused";
+const REMOVAL_MARKER: &str = "removed";
 const BYTES_MAX: u64 = 16 * 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,8 +36,7 @@ fn path(data_dir: &Path) -> PathBuf {
 impl StartRequest {
     /// Writes the request to a data directory, replacing any earlier request and clearing any saved refusal reason.
     pub fn write(&self, data_dir: &Path) -> Result<(), FileError> {
-        let failed = |source| FileError::Io { action: "write", path: data_dir.to_owned(), source };
-        secret_file::create_private_dir(data_dir).map_err(failed)?;
+        secret_file::create_private_dir(data_dir).map_err(io_error("write", data_dir))?;
         record_refusal(data_dir, None)?;
         let mut text = format!("{FIRST_LINE}\n");
         match self {
@@ -56,13 +57,11 @@ impl StartRequest {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(error),
         };
-        let invalid = || {
-            let source =
-                io::Error::new(io::ErrorKind::InvalidData, "the file was not written by `tessera cluster`");
-            FileError::Io { action: "read", path: path.clone(), source }
-        };
-        let text = std::str::from_utf8(&content).map_err(|_| invalid())?;
-        Self::parse(text).map(Some).ok_or_else(invalid)
+        let request = std::str::from_utf8(&content).ok().and_then(Self::parse);
+        let problem = "the file was not written by `tessera cluster`";
+        request
+            .map(Some)
+            .ok_or_else(|| io_error("read", &path)(io::Error::new(io::ErrorKind::InvalidData, problem)))
     }
 
     fn parse(text: &str) -> Option<Self> {
@@ -100,13 +99,13 @@ pub fn is_admitted(data_dir: &Path) -> bool {
 /// Returns the saved rejection reason, if any. Used by the CLI on the same machine.
 #[must_use]
 pub fn read_refusal(data_dir: &Path) -> Option<String> {
-    let content = secret_file::read_secret(&refusal_path(data_dir), BYTES_MAX).ok()?;
+    let content = secret_file::read_secret(&data_dir.join(REFUSAL_FILE), BYTES_MAX).ok()?;
     String::from_utf8(content.to_vec()).ok()
 }
 
 /// Saves or clears the rejection reason.
 pub(crate) fn record_refusal(data_dir: &Path, reason: Option<&str>) -> Result<(), FileError> {
-    let path = refusal_path(data_dir);
+    let path = data_dir.join(REFUSAL_FILE);
     let Some(reason) = reason else { return remove_if_present(path) };
     secret_file::replace_secret(&path, reason.as_bytes())
 }
@@ -115,20 +114,12 @@ pub(crate) fn record_refusal(data_dir: &Path, reason: Option<&str>) -> Result<()
 /// down during its removal has no such mark.
 #[must_use]
 pub fn was_removed(data_dir: &Path) -> bool {
-    removal_marker_path(data_dir).exists()
+    data_dir.join(REMOVAL_MARKER).exists()
 }
 
 /// Marks the node as removed, so that it can be replaced even when no other node is reachable.
 pub(crate) fn record_removal(data_dir: &Path) -> Result<(), FileError> {
-    secret_file::replace_secret(&removal_marker_path(data_dir), b"removed from the cluster, for ever\n")
-}
-
-fn removal_marker_path(data_dir: &Path) -> PathBuf {
-    data_dir.join("removed")
-}
-
-fn refusal_path(data_dir: &Path) -> PathBuf {
-    data_dir.join("start-refused")
+    secret_file::replace_secret(&data_dir.join(REMOVAL_MARKER), b"removed from the cluster, for ever\n")
 }
 
 #[cfg(test)]

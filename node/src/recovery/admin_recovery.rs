@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 
 use crate::config::NodeConfig;
 use crate::keys::entropy::{self, NoEntropy};
-use crate::keys::secret_file::{self, FileError};
+use crate::keys::secret_file::{self, FileError, io_error};
 use crate::keys::{KeyFileError, StoredKeys, hex};
 use crate::node::{Node, NotReady};
 
@@ -72,7 +72,7 @@ pub fn send(config: &NodeConfig, request: &RecoverAdmin) -> Result<RecoveredAdmi
     let directory = &config.node.data_dir;
     let path = directory.join(hex(&entropy::bytes::<8>()?)).with_extension(REQUEST);
     publish(&path, directory, &seal(&keyring, request, SystemTime::now())?)
-        .map_err(|source| FileError::Io { action: "write to", path: directory.clone(), source })?;
+        .map_err(io_error("write to", directory))?;
     let (started, reply_path) = (Instant::now(), path.with_extension(REPLY));
     while !reply_path.exists() {
         // Whoever removes the request decides its fate.
@@ -123,11 +123,7 @@ fn publish(path: &Path, directory: &Path, content: &str) -> io::Result<()> {
 
 fn take(path: &Path) -> Result<Zeroizing<Vec<u8>>, FileError> {
     let content = secret_file::read(path, BYTES_MAX);
-    std::fs::remove_file(path).map_err(|source| FileError::Io {
-        action: "remove",
-        path: path.to_owned(),
-        source,
-    })?;
+    std::fs::remove_file(path).map_err(io_error("remove", path))?;
     content
 }
 
