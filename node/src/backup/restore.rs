@@ -19,7 +19,7 @@ use tessera_raft::recovery::restore::RestoreTarget;
 
 use super::{BackupError, BackupSecret, inspect, open};
 use crate::config::NodeConfig;
-use crate::keys::{ClusterKeys, StoredKeys, entropy, hex, is_missing, secret_file};
+use crate::keys::{StoredKeys, entropy, hex, is_missing, secret_file};
 
 #[derive(Clone, Copy, Debug)]
 pub struct RestoreOptions {
@@ -65,10 +65,18 @@ pub fn restore(
     }
     // If this fails, the restore below reports the error.
     let _ = secret_file::create_private_dir(&config.node.data_dir);
+    let chain_hash = hex(&header.audit_hash);
+    let origin = format!(
+        "restored from revision {} of cluster {}, whose audit log had {} rows with the chain hash {chain_hash}",
+        header.revision, header.cluster, header.last_audit_row
+    );
+    let request = Restore { origin, otps_to_skip: options.otps_to_skip };
     let mut restored = RestoreSummary::default();
     let archive = open(path, secret)?.archive;
     target.restore(archive, |state| {
-        let (reply, txn) = decide_restore(state, &keys, config, &header, options)?;
+        let mut ring = keys.keyring();
+        key_rotation::sync_keyring(state, &mut ring).map_err(|error| error.to_string())?;
+        let (reply, txn) = decide_offline(state, &ring, config, "restore", options.now, &request)?;
         restored = reply;
         Ok(txn)
     })?;
@@ -87,35 +95,17 @@ pub(crate) fn target(config: &NodeConfig) -> RestoreTarget {
     }
 }
 
-fn decide_restore(
-    state: &State,
-    keys: &ClusterKeys,
-    config: &NodeConfig,
-    header: &ArchiveHeader,
-    options: RestoreOptions,
-) -> Result<(RestoreSummary, Txn), String> {
-    let mut ring = keys.keyring();
-    key_rotation::sync_keyring(state, &mut ring).map_err(|error| error.to_string())?;
-    let caller =
-        Caller { action: "restore".to_owned(), server: config.node.name.clone(), ..Caller::default() };
-    let chain_hash = hex(&header.audit_hash);
-    let origin = format!(
-        "restored from revision {} of cluster {}, whose audit log had {} rows with the chain hash {chain_hash}",
-        header.revision, header.cluster, header.last_audit_row
-    );
-    let request = Restore { origin, otps_to_skip: options.otps_to_skip };
-    decide_offline(state, &ring, &caller, options.now, &request)
-}
-
 /// Decides a request without a running node.
 pub(crate) fn decide_offline<R: Request>(
     state: &State,
     keyring: &Keyring,
-    caller: &Caller,
+    config: &NodeConfig,
+    action: &str,
     now: UnixMillis,
     request: &R,
 ) -> Result<(R::Reply, Txn), String> {
     let entropy = entropy::bytes().map_err(|error| error.to_string())?;
+    let caller = &Caller { action: action.to_owned(), server: config.node.name.clone(), ..Caller::default() };
     let facts = Facts { now, entropy: &entropy, keyring, caller, answers: &[] };
     match decide(state, Arc::new(Configuration::load(state)), facts, request) {
         Step::Done(decision) => Ok((decision.reply.map_err(|refusal| refusal.to_string())?, decision.txn)),

@@ -3,7 +3,6 @@
 use tessera_core::decide::cluster::node_registry::{NodeInvitation, RegisterNode, format_id_list};
 use tessera_core::decide::cluster::recover::{InvitationKind, Recover, open_invitations};
 use tessera_core::decide::cluster::unseen_otps::SkipSummary;
-use tessera_core::decision::facts::Caller;
 use tessera_core::time::UnixMillis;
 use tessera_raft::recovery::restore::RestoreError;
 use tessera_raft::recovery::stopped_store::LockedDir;
@@ -70,10 +69,9 @@ impl<'a> StoppedNode<'a> {
 
     fn ensure_not_removed(&self) -> Result<(), StoppedNodeError> {
         if start_request::was_removed(&self.config.node.data_dir) {
-            Err(StoppedNodeError::Removed)
-        } else {
-            Ok(())
+            return Err(StoppedNodeError::Removed);
         }
+        Ok(())
     }
 
     /// Returns the IDs and cluster addresses of the other members.
@@ -125,13 +123,9 @@ impl<'a> StoppedNode<'a> {
         };
         let kind = invitation_kind(config);
         let request = Recover { survivor, origin, otps_to_skip, invitations, invitation_kind: kind };
-        let caller = Caller {
-            action: "cluster/recover".to_owned(),
-            server: config.node.name.clone(),
-            ..Caller::default()
-        };
-        let (skipped, txn) = decide_offline(store.state(), &keyring, &caller, now, &request)
-            .map_err(RestoreError::InvalidState)?;
+        let (skipped, txn) =
+            decide_offline(store.state(), &keyring, config, "cluster/recover", now, &request)
+                .map_err(RestoreError::InvalidState)?;
         let state = as_owner(&config.node.data_dir, || store.recover(&target(config), txn))?;
         Ok(Recovery {
             skipped: Some(skipped),
