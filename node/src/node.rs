@@ -422,15 +422,10 @@ impl Node {
     /// Waits for a fatal error that requires the node to stop.
     pub async fn wait_for_fatal_error(&self) -> Fatal {
         let mut fatal = self.inner.fatal_error.subscribe();
-        loop {
-            if let Some(fatal) = fatal.borrow_and_update().clone() {
-                return fatal;
-            }
-            if fatal.changed().await.is_err() {
-                // The node has been dropped, so it can no longer fail.
-                std::future::pending::<()>().await;
-            }
-        }
+        let found = fatal.wait_for(Option::is_some).await.ok().and_then(|fatal| fatal.clone());
+        // The sender lives as long as the node, so the wait ends only with an error.
+        let Some(fatal) = found else { return std::future::pending().await };
+        fatal
     }
 
     fn fatal_error(&self) -> Option<Fatal> {

@@ -149,14 +149,6 @@ impl ExternalServices for tessera_connectors::Connectors {
     }
 }
 
-/// A committed decision whose effects have not run yet.
-struct CommittedDecision<S> {
-    reply: Result<(), Refusal>,
-    effects: Vec<Effect>,
-    state: Arc<S>,
-    permits: ListPermits,
-}
-
 /// Whether a request was refused, and the state that its reply is based on.
 pub(crate) struct RunOutput<S> {
     pub(crate) reply: Result<(), Refusal>,
@@ -199,14 +191,14 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         let result = self.decide_and_commit(&mut job, caller, Sender::of(caller)).await;
         timer.observe_duration();
         self.metrics.count_request(match &result {
-            Ok(CommittedDecision { reply: Ok(()), .. }) => Ok(()),
-            Ok(CommittedDecision { reply: Err(_), .. }) => Err("refused"),
+            Ok((RunOutput { reply: Ok(()), .. }, _)) => Ok(()),
+            Ok((RunOutput { reply: Err(_), .. }, _)) => Err("refused"),
             Err(error) => Err(error.label()),
         });
         if let Err(RunError::Defect(defect)) = &result {
             tracing::error!(request.action = %caller.action, error = %defect, "failed to process a request");
         }
-        let CommittedDecision { reply, effects, state, permits } = result?;
+        let (output, effects) = result?;
         for effect in effects {
             let (id, delivered) = match effect {
                 Effect::Deliver(message) => (message.id.clone(), Box::pin(self.deliver(&message)).await),
@@ -225,7 +217,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         {
             tracing::warn!(%error, "failed to audit a login whose message was not sent");
         }
-        Ok(RunOutput { reply, state, permits })
+        Ok(output)
     }
 
     /// Waits until a message has left the outbox, and returns whether its challenge still exists. Returns true on
@@ -276,7 +268,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         job: &mut Job<'_>,
         caller: &Caller,
         sender: Sender,
-    ) -> Result<CommittedDecision<S::State>, RunError> {
+    ) -> Result<(RunOutput<S::State>, Vec<Effect>), RunError> {
         let mut progress = RequestState::new(sender, job.arrived, job.timeout(self.request_timeout));
         let deadline = progress.deadline;
         let (mut queues, mut permit) = self.admit(job.request.queue_key(), &mut progress).await?;
@@ -305,7 +297,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             if !commits || (job.meta.needs_read_barrier && txn.writes.is_empty() && txn.audit_rows.is_empty())
             {
                 // The barrier has brought the state up to date; there is nothing to commit.
-                return Ok(CommittedDecision { reply, effects, state, permits: progress.permits });
+                return Ok((RunOutput { reply, state, permits: progress.permits }, effects));
             }
             debug_assert_eq!(unknown_action(&txn.audit_rows), None, "add it to the table of audit actions");
             let login = LoginLabels::from_rows(&txn.audit_rows);
@@ -322,7 +314,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             match outcome?.unwrap_duplicate() {
                 Outcome::Committed(_) => {
                     self.metrics.count_login(login);
-                    return Ok(CommittedDecision { reply, effects, state, permits: progress.permits });
+                    return Ok((RunOutput { reply, state, permits: progress.permits }, effects));
                 }
                 Outcome::Conflict(dependency, revision) => {
                     conflicts += usize::from(!is_caused_by_guesses(&dependency, !subjects.is_empty()));
