@@ -11,6 +11,7 @@ use tessera_core::record::SigningAlgorithm;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
+use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::keys::jose::{self, SigningError};
 use crate::node::Node;
 use crate::request::{RunDefect, RunError};
@@ -77,7 +78,7 @@ impl Node {
         Ok(self.local_signing_keys().all().iter().map(jose::jwk).collect::<Result<_, _>>()?)
     }
 
-    pub(crate) fn local_signing_keys(&self) -> SigningKeys {
+    fn local_signing_keys(&self) -> SigningKeys {
         SigningKeys::of(&*self.store().view())
     }
 
@@ -91,7 +92,7 @@ impl Node {
     }
 
     /// Adds and removes the keys that are due.
-    pub(crate) fn maintain_signing_keys(&self) -> BoxFuture<'static, Result<(), RunError>> {
+    fn maintain_signing_keys(&self) -> BoxFuture<'static, Result<(), RunError>> {
         let node = self.clone();
         Box::pin(async move {
             let guard = node.inner.signing_key_lock.clone().lock_owned().await;
@@ -117,5 +118,22 @@ impl Node {
         // A follower replies before it has applied its own transaction.
         self.store().barrier().await?;
         Ok(())
+    }
+}
+
+/// On the leader, replaces the keys and removes the expired ones.
+#[derive(Default)]
+pub(crate) struct SigningKeyRotation;
+
+impl LeaderJob for SigningKeyRotation {
+    const INTERVAL: Duration = Duration::from_secs(5);
+    const RETRY_DELAY: Duration = Duration::from_secs(60);
+
+    async fn step(&mut self, node: &Node) -> StepResult {
+        if !node.local_signing_keys().all().is_empty() {
+            let result = node.maintain_signing_keys().await;
+            result.map_err(|error| Failure::warning("failed to rotate the signing keys", &error))?;
+        }
+        Ok(Progress::Idle)
     }
 }

@@ -6,13 +6,13 @@ use tessera_raft::replica::supervisor::supervise;
 use crate::audit::{self, gaps, retention, signing, sinks};
 use crate::config::NodeConfig;
 use crate::jobs::{
-    absences, announcer, certificate_renewal, declared_key, invitation_mailer, key_check, key_file,
-    key_rotation, leader_loop, leavers, notice_mailer, outbox_poller, owner_logins, record_expiry,
-    role_binding, signing_key_rotation, store_monitor,
+    absences, announcer, certificate_renewal, declared_key, invitation_mailer, key_file, key_rotation,
+    leader_loop, leavers, notice_mailer, outbox_poller, owner_logins, record_expiry, role_binding,
+    store_monitor,
 };
 use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
 use crate::node::{Node, StartError};
-use crate::{telemetry, upgrade};
+use crate::{id_tokens, telemetry, upgrade};
 
 impl Node {
     /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
@@ -33,11 +33,11 @@ impl Node {
         self.start_job("peer addresses", peer_ip_file::persist);
         self.start_job("peer monitor", peer_monitor::run);
         self.start_job("state comparison", crate::membership::startup_comparison::run);
-        self.start_job("key check", key_check::watch_keys);
+        self.start_job("key check", key_file::watch_keys);
         self.start_job("key file", key_file::watch_key_file);
         self.start_job("announcements", announcer::announce_periodically);
         self.start_job("key rotation", leader_loop::run::<key_rotation::KeyRotation>);
-        self.start_job("signing keys", leader_loop::run::<signing_key_rotation::SigningKeyRotation>);
+        self.start_job("signing keys", leader_loop::run::<id_tokens::SigningKeyRotation>);
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
         self.start_job("outbox", leader_loop::run::<outbox_poller::OutboxPoller>);
         self.start_job("invitations", leader_loop::run::<invitation_mailer::InvitationMailer>);
