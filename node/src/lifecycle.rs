@@ -6,9 +6,8 @@ use tessera_raft::replica::supervisor::supervise;
 use crate::audit::{self, gaps, retention, signing, sinks};
 use crate::config::NodeConfig;
 use crate::jobs::{
-    absences, announcer, certificate_renewal, declared_key, invitation_mailer, key_file, key_rotation,
-    leader_loop, leavers, notice_mailer, outbox_poller, owner_logins, record_expiry, role_binding,
-    store_monitor,
+    absences, announcer, background_mail, certificate_renewal, declared_key, key_file, key_rotation,
+    leader_loop, leavers, outbox_poller, owner_logins, record_expiry, role_binding, store_monitor,
 };
 use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
 use crate::node::{Node, StartError};
@@ -40,8 +39,8 @@ impl Node {
         self.start_job("signing keys", leader_loop::run::<id_tokens::SigningKeyRotation>);
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
         self.start_job("outbox", leader_loop::run::<outbox_poller::OutboxPoller>);
-        self.start_job("invitations", leader_loop::run::<invitation_mailer::InvitationMailer>);
-        self.start_job("notices", leader_loop::run::<notice_mailer::NoticeMailer>);
+        self.start_job("invitations", leader_loop::run::<background_mail::InvitationMailer>);
+        self.start_job("notices", leader_loop::run::<background_mail::NoticeMailer>);
         self.start_job("role binding", leader_loop::run::<role_binding::RoleBinding>);
         self.start_job("API key", declared_key::store);
         self.start_job("administrator recovery", crate::recovery::admin_recovery::serve);
