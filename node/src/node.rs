@@ -3,7 +3,6 @@
 pub mod dropped_rows;
 mod error;
 pub(crate) mod key_loader;
-mod leaving;
 pub(crate) mod mail_pacer;
 mod pinned_list;
 pub(crate) mod push_wait;
@@ -77,7 +76,7 @@ pub(crate) struct Inner {
     pub(crate) member_names: MemberNames,
     fatal_error: watch::Sender<Option<Fatal>>,
     stopping: watch::Sender<bool>,
-    leaving: watch::Sender<bool>,
+    pub(crate) leaving: watch::Sender<bool>,
     /// The administrator who asked this node to leave the cluster when it stops.
     pub(crate) departure_requester: OnceLock<Caller>,
     tasks: Mutex<JoinSet<()>>,
