@@ -7,15 +7,12 @@
 //! Before it runs, a request waits behind the same user's other requests (`user_queue`), and then at the node's gate
 //! ([`tessera_connectors::admission`]). A long list also needs a permit (`list_permits`).
 
-mod cause;
 mod contention;
 mod error;
-mod job;
 pub(crate) mod list_permits;
 mod progress;
 mod questions;
 mod reservation;
-mod slow_questions;
 pub(crate) mod user_queue;
 
 use std::future::{Future, poll_fn};
@@ -48,12 +45,10 @@ use tessera_core::user::TransactionId;
 use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 use tracing::Span;
 
-pub use self::cause::Cause;
 use self::contention::{HeldQueues, is_caused_by_guesses};
-pub use self::error::{RunDefect, RunError};
-use self::job::{Evaluation, Job};
+pub use self::error::{Cause, RunDefect, RunError};
 use self::list_permits::{ListLimiter, ListPermits};
-use self::progress::RequestState;
+use self::progress::{Evaluation, Job, RequestState};
 use self::user_queue::UserQueues;
 use crate::keys::keyring::NodeKeys;
 use crate::telemetry::metrics::NodeMetrics;

@@ -8,8 +8,7 @@ use tessera_core::decision::facts::LongList;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
-use super::cause::Cause;
-use super::error::RunError;
+use super::error::{Cause, RunError};
 
 /// Maximum number of large token lists that may be built at the same time.
 const CONCURRENT_TOKEN_LISTS_MAX: usize = 1;

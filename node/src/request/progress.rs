@@ -3,15 +3,51 @@
 use std::time::Duration;
 
 use tessera_connectors::admission::{Bottleneck, Sender, Ticket};
+use tessera_core::context::dyn_request::{DynRequest, RequestMeta};
+use tessera_core::decide::messages::undelivered_login::ChallengedLogin;
+use tessera_core::decision::Decision;
 use tessera_core::decision::facts::{Answer, Question};
+use tessera_core::decision::reservation::Reservation;
+use tessera_core::user::TransactionId;
 use tokio::time::Instant;
 
 use super::list_permits::ListPermits;
-use super::slow_questions::{checks_password, extra_time, sends_credential};
 
+/// Timeout for a request that fetches long lists from resolvers, and for each resolver query that the request makes.
+const LONG_LIST_TIMEOUT: Duration = Duration::from_secs(60);
 /// Time reserved for the commit, capped at a tenth of the request timeout. Answers that arrive later are ignored, and
 /// the decision is made and committed without them.
 const COMMIT_RESERVE: Duration = Duration::from_millis(500);
+/// Each lookup in a batch has its own timeout, so only a resolver that keeps answering can use this time.
+const TIME_PER_USER: Duration = Duration::from_millis(50);
+/// The most extra time for reading many users.
+const LISTING_TIME: Duration = Duration::from_secs(20);
+
+pub(super) enum Evaluation {
+    Decided(Decision<()>),
+    /// See [`Question::Reserve`].
+    NeedsReservation(Box<Reservation>, Vec<Question>),
+}
+
+pub(super) struct Job<'a> {
+    pub(super) request: &'a mut dyn DynRequest,
+    pub(super) meta: RequestMeta,
+    pub(super) arrived: Instant,
+    /// Collects the challenges whose messages could not be delivered.
+    pub(super) undelivered: Vec<TransactionId>,
+    /// Set if the outcome of a login depends on the delivery of its messages.
+    pub(super) challenged_login: Option<Box<ChallengedLogin>>,
+}
+
+impl<'a> Job<'a> {
+    pub(super) fn new(request: &'a mut dyn DynRequest, arrived: Instant) -> Self {
+        Self { meta: request.meta(), request, arrived, undelivered: Vec::new(), challenged_login: None }
+    }
+
+    pub(super) fn timeout(&self, usual: Duration) -> Duration {
+        if self.meta.needs_long_timeout { usual.max(LONG_LIST_TIMEOUT) } else { usual }
+    }
+}
 
 /// A question and what became of it.
 pub(super) struct Asked {
@@ -180,4 +216,38 @@ impl RequestState {
     pub(super) fn answer_deadline(&self) -> Instant {
         self.deadline - self.commit_reserve()
     }
+}
+
+/// Extra time for verifying a foreign hash, whose cost another server has chosen.
+const FOREIGN_HASH_TIME: Duration = Duration::from_secs(10);
+
+/// Returns how much time a question gets in addition to the usual timeouts.
+pub(super) fn extra_time(question: &Question) -> Duration {
+    if let Question::ForwardLogin { login, .. } = question {
+        Duration::from_secs(login.timeout_seconds.unwrap_or(0))
+    } else if let Question::UsersById { user_ids, .. } = question {
+        LISTING_TIME.min(TIME_PER_USER.saturating_mul(u32::try_from(user_ids.len()).unwrap_or(u32::MAX)))
+    } else if matches!(question, Question::SearchUsers { terms, .. } if terms.is_empty())
+        || matches!(question, Question::TestResolver { .. })
+    {
+        LISTING_TIME
+    } else if matches!(question, Question::VerifyForeignHash { .. }) {
+        FOREIGN_HASH_TIME
+    } else {
+        Duration::ZERO
+    }
+}
+
+/// Returns true if a question may let another server judge a password or an OTP.
+const fn sends_credential(question: &Question) -> bool {
+    question.consumes_otp() || matches!(question, Question::CheckPassword { .. })
+}
+
+const fn checks_password(question: &Question) -> bool {
+    matches!(
+        question,
+        Question::CheckPassword { .. }
+            | Question::VerifyForeignHash { .. }
+            | Question::VerifyPasswordHash { .. }
+    )
 }

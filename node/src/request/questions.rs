@@ -19,9 +19,7 @@ use tessera_core::state::StateRead as _;
 use tessera_raft::concurrency::blocking::run_blocking;
 use tokio::time::{Instant, timeout};
 
-use super::job::{Evaluation, Job};
-use super::progress::{Asked, RequestState};
-use super::slow_questions::extra_time;
+use super::progress::{Asked, Evaluation, Job, RequestState, extra_time};
 use super::{ExternalServices, Replica, RunDefect, RunError, Runner, lazy_timeout_at};
 use crate::keys::entropy;
 

@@ -13,8 +13,7 @@ use tessera_core::state::StateRead as _;
 use tessera_core::state::txn::Outcome;
 use tokio::time::{Instant, sleep};
 
-use super::job::{Evaluation, Job};
-use super::progress::RequestState;
+use super::progress::{Evaluation, Job, RequestState};
 use super::{COMMIT_GRACE, Cause, ExternalServices, POLL_INTERVAL, Replica, RunDefect, RunError, Runner};
 
 /// After a longer wait, a slow server's answer could arrive after the HTTP timeout, so the client has to retry.
