@@ -5,7 +5,6 @@
 //! Searches never block the Raft log. They read rows that are already written, run on blocking threads, and are limited
 //! to a few at a time.
 
-mod extent;
 pub(crate) mod gaps;
 pub(crate) mod retention;
 pub mod signing;
@@ -16,17 +15,16 @@ mod verify_rows;
 
 use std::collections::BTreeMap;
 
-use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::distinct_logins::DistinctLogins;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
-use tessera_core::audit::{AuditRowV1, ReportRowV1};
+use tessera_core::audit::{AuditLogRow, AuditRowV1, ReportRowV1};
 use tessera_core::decision::facts::LongList;
+use tessera_core::record::AuditGapV1;
 use tessera_core::time::UnixMillis;
 use tessera_raft::audit_log::{ChainedRow, HourlyLogins, RowReader};
 use tessera_raft::cluster::{AuditLogError, AuditLogHead};
 use tokio::task::spawn_blocking;
 
-pub use self::extent::AuditExtent;
 use self::signing::PublicKey;
 pub use self::verify_export::{ExportVerifier, ExportVerifyError};
 use self::verify_rows::RowVerifier;
@@ -38,6 +36,7 @@ pub use tessera_raft::audit_log::SearchResult;
 
 /// Long-lived search results with more rows than this (about 1 MB of row numbers) require a permit.
 const LARGE_RESULT_ROWS: u64 = 100_000;
+
 /// The audit actions for backups from the CLI and from the admin UI.
 const BACKUP_ACTIONS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
 
@@ -65,6 +64,28 @@ pub struct CheckedAuditRow {
     pub row: AuditRowV1,
     /// Whether a later signature, or the replicated chain head, proves that the row is unchanged.
     pub integrity_verified: bool,
+}
+
+/// How far back the audit log reaches.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AuditExtent {
+    /// The number and time of the oldest row that this node has.
+    pub oldest: Option<(u64, UnixMillis)>,
+    pub last_row: u64,
+    /// The last row that retention has removed.
+    pub removed_up_to: u64,
+    /// The size of this node's database, without the search index.
+    pub bytes: u64,
+    /// The recorded gaps that retention has not passed.
+    pub gaps: Vec<AuditGapV1>,
+}
+
+impl AuditExtent {
+    /// Returns the number of lost rows that retention would still keep.
+    #[must_use]
+    pub fn lost_rows(&self) -> u64 {
+        self.gaps.iter().map(AuditGapV1::rows).sum()
+    }
 }
 
 /// Reads this node's audit log up to the row that was newest when the reader was created.
@@ -243,5 +264,27 @@ impl AuditLogReader {
             Ok(reports)
         })
         .await
+    }
+
+    pub async fn extent(&self) -> Result<AuditExtent, SearchError> {
+        self.read(|Self { reader, head, .. }| {
+            let oldest = reader.range(1, head.number, 1)?.pop();
+            Ok(AuditExtent {
+                oldest: oldest
+                    .map(|row| row.decode().map(|decoded| (row.number, decoded.at())))
+                    .transpose()?,
+                last_row: head.number,
+                removed_up_to: reader.anchor().number,
+                bytes: reader.size_on_disk()?,
+                gaps: reader.gaps().after(reader.anchor().number).to_vec(),
+            })
+        })
+        .await
+    }
+
+    /// Returns the recorded gaps that end after row `number`.
+    #[must_use]
+    pub fn gaps_after(&self, number: u64) -> Vec<AuditGapV1> {
+        self.reader.gaps().after(number).to_vec()
     }
 }

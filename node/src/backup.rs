@@ -9,7 +9,6 @@
 //! Once decrypted, a file is `length u32 LE | cluster key file, if included | archive`.
 
 pub mod container;
-mod encrypt_download;
 mod inspect;
 mod key_file;
 mod restore;
@@ -24,13 +23,12 @@ use tessera_raft::recovery::backup_archive::{self, ArchiveError, ArchiveHeader, 
 use zeroize::Zeroizing;
 
 pub use container::{BackupKey, BackupSecret, ContainerError};
-pub use encrypt_download::encrypt_stream;
 pub use inspect::{BackupContents, KeyReport, inspect};
 pub use key_file::BackupKeyError;
 pub use restore::{RestoreOptions, RestoreReport, restore};
 pub(crate) use restore::{decide_offline, target};
 pub(crate) use stream::required_keys;
-pub use stream::{BackupStream, StartBackupError};
+pub use stream::{BackupStream, StartBackupError, encrypt_stream};
 
 use crate::keys::secret_file::{self, FileError, io_error};
 use crate::keys::{KeyFileError, KeyLineProblem, StoredKeys};

@@ -22,7 +22,6 @@ pub mod key_wrap;
 pub(crate) mod keyring;
 pub mod secret_file;
 mod stored;
-mod wrapped;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -36,8 +35,7 @@ use zeroize::Zeroizing;
 
 use self::entropy::NoEntropy;
 use self::key_wrap::WrapError;
-pub use self::stored::StoredKeys;
-pub use self::wrapped::WrappedKeys;
+pub use self::stored::{StoredKeys, WrappedKeys};
 
 const FIRST_LINE: &str = "tessera-cluster-key 1";
 const KEY_BYTES: usize = 32;
