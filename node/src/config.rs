@@ -5,8 +5,6 @@
 
 mod check_files;
 mod key_wrap;
-mod radius;
-mod renewal;
 mod sections;
 #[doc(hidden)]
 pub mod testing;
@@ -26,11 +24,9 @@ use tracing::level_filters::LevelFilter;
 use zeroize::Zeroizing;
 
 pub use self::key_wrap::{KeyWrapSource, key_wrap_section};
-pub use self::radius::RadiusSection;
-pub use self::renewal::Renewal;
 pub use self::sections::{
     AdminSection, ClusterSection, HttpSection, HttpTls, JoinToken, LimitsSection, LogFormat, LogSection,
-    MemberConfig, NodeSection, SessionSection,
+    MemberConfig, NodeSection, RadiusSection, Renewal, SessionSection,
 };
 use self::sections::{DEFAULT_DISABLED_CONTROLLER, PRIVATE_NETWORKS};
 use self::values::{BaseUrl, HostPort, Reader};

@@ -2,17 +2,21 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use tessera_core::decide::admins::api_key::DeclareApiKey;
+use tessera_core::policy::forward_server::host_and_port;
 use tessera_core::secret::SecretText;
 use tessera_raft::config::{SnapshotPolicy, Timing};
 
-use super::check_files;
-use super::renewal::Renewal;
-use crate::certificates::TlsFiles;
+use super::values::Reader;
+use super::{check_files, wildcard_address};
+use crate::certificates::{self, TlsFiles};
+
+const DAY: u64 = 24 * 3600;
 
 #[derive(Clone, Debug)]
 pub struct NodeSection {
@@ -213,4 +217,97 @@ pub struct MemberConfig {
     pub cluster: String,
     /// The URL for clients.
     pub http: String,
+}
+
+/// Settings that a node uses to issue its own certificate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Renewal {
+    pub ca_key_file: PathBuf,
+    /// Names and addresses for the certificate, besides the hosts in `cluster.advertise` and `http.url`.
+    pub aliases: Vec<String>,
+    /// Like `aliases`, but joining nodes do not copy them.
+    pub own_hosts: Vec<String>,
+    pub lifetime: Duration,
+}
+
+impl Renewal {
+    pub const DEFAULT_LIFETIME_SECONDS: u64 = 365 * DAY;
+    /// Apple's clients reject certificates that are valid for more than 825 days, and our certificates are backdated by
+    /// one day.
+    pub const LIFETIME_SECONDS: RangeInclusive<u64> = 20..=824 * DAY;
+
+    pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let [aliases, own_hosts] = ["cluster.certificate_aliases", "cluster.certificate_hosts"].map(|key| {
+            reader.take_list(key, certificates::is_host, "host names and IP addresses").unwrap_or_default()
+        });
+        let seconds = reader.take_in_range("cluster.certificate_lifetime_seconds", Self::LIFETIME_SECONDS);
+        let lifetime = Duration::from_secs(seconds.unwrap_or(Self::DEFAULT_LIFETIME_SECONDS));
+        Some(Self { ca_key_file: reader.take_path("cluster.ca_key_file")?, aliases, own_hosts, lifetime })
+    }
+
+    /// Returns the host names and addresses for the certificate of a node with this `host:port` and public URL.
+    pub(crate) fn hosts(&self, advertise: &str, url: &str) -> Vec<String> {
+        let host = advertise.rsplit_once(':').map_or(advertise, |(host, _)| host).trim_matches(['[', ']']);
+        let mut hosts: Vec<_> = std::iter::once(host.to_owned())
+            .chain(self.own_hosts.iter().chain(&self.aliases).cloned())
+            .collect();
+        let public = url.split('/').nth(2).and_then(host_and_port).map(|(host, _)| host);
+        hosts.extend(public.filter(|host| certificates::is_host(host) && !hosts.contains(host)));
+        hosts
+    }
+}
+
+/// `[radius]`. RADIUS is off by default, because FreeRADIUS may run on the same machine.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RadiusSection {
+    /// The UDP listen address for logins and accounting.
+    pub listen: Option<SocketAddr>,
+    /// An additional UDP listen address for accounting. It has no default, because another server may use port 1813.
+    pub accounting_listen: Option<SocketAddr>,
+    /// The TLS listen address, and the CA file for RADIUS client certificates.
+    pub tls: Option<(SocketAddr, PathBuf)>,
+}
+
+impl RadiusSection {
+    pub(super) fn read(reader: &mut Reader<'_>) -> Self {
+        let (tls, ca_file) =
+            (address(reader, "radius.tls_listen"), reader.take_path("radius.client_ca_file"));
+        if tls.is_some() && ca_file.is_none() {
+            reader.reject("radius.tls_listen", "radius.client_ca_file is missing");
+        }
+        let listen = address(reader, "radius.listen");
+        let accounting_listen = address(reader, "radius.accounting_listen");
+        if accounting_listen.is_some_and(|address| address.port() != 0 && Some(address) == listen) {
+            reader.reject(
+                "radius.accounting_listen",
+                "must differ from radius.listen, which already serves accounting",
+            );
+        }
+        Self { listen, accounting_listen, tls: tls.zip(ca_file) }
+    }
+
+    /// Formats the listen addresses and their transports for display.
+    #[must_use]
+    pub fn describe_listeners(&self) -> Vec<String> {
+        let udp = self.listen.map(|address| format!("{address} (UDP)"));
+        let accounting = self.accounting_listen.map(|address| format!("{address} (UDP, accounting)"));
+        let tls = self.tls.as_ref().map(|(address, _)| format!("{address} (TLS)"));
+        [udp, accounting, tls].into_iter().flatten().collect()
+    }
+}
+
+/// Reads a listen address. A bare port such as `:1812` means all interfaces.
+fn address(reader: &mut Reader<'_>, key: &str) -> Option<SocketAddr> {
+    let text: String = reader.take(key)?;
+    let address = match text.strip_prefix(':') {
+        Some(port) => port.parse().ok().map(wildcard_address),
+        None => text.parse().ok(),
+    };
+    if address.is_none() {
+        reader.reject(
+            key,
+            "expected a port with an optional IP address, such as \":1812\" or \"192.0.2.1:1812\"",
+        );
+    }
+    address
 }
