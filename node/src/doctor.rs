@@ -14,7 +14,7 @@ use tessera_core::decision::{Refusal, Stop};
 use tokio::task::spawn_blocking;
 
 use crate::announcements::disk_and_clock::NodeHealth;
-use crate::announcements::{self, certificate_expiry, faults, shared_keys};
+use crate::announcements::{self, certificate_expiry, faults};
 use crate::membership::autopilot::Members;
 use crate::node::Node;
 use crate::request::RunError;
@@ -109,7 +109,7 @@ impl Node {
             is_reachable: status.is_live(),
             certificates: certificate_expiry::parse_announcement(&status.announcement),
             https_issuer: announcements::value(&status.announcement, "https_issuer").map(str::to_owned),
-            shared_keys: shared_keys::parse_announcement(&status.announcement),
+            shared_keys: announcements::parse_shared_keys(&status.announcement),
             key_file: announcements::value(&status.announcement, "keyfile").and_then(KeyFileState::named),
             audit_problem: NodeHealth::from_announcement(&status.announcement).audit,
             url: status.api_url,

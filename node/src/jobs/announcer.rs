@@ -5,7 +5,7 @@ use std::time::Duration;
 use tessera_core::decide::system::doctor::{Fault, FaultKind};
 
 use crate::announcements::disk_and_clock::NodeHealth;
-use crate::announcements::{faults, member_names, shared_keys};
+use crate::announcements::{faults, name_word, shared_key_words};
 use crate::node::Node;
 
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -22,11 +22,11 @@ pub(super) fn announce(node: &Node) {
     let (keys, key_file) = (node.keys().announcement(), node.inner.key_loader.state().name());
     let health = NodeHealth::measure(node.store()).announcement();
     let certificates = node.certificates().announcement();
-    let name = member_names::announcement(node.name());
+    let name = name_word(node.name());
     let (issuer, address) =
         (node.certificates().issuer_announcement(), &node.config().cluster.advertised_address);
     let faults = faults::announcement(&[node.faults().current(), failing_providers(node)].concat());
-    let shared = shared_keys::announcement(&node.config().http);
+    let shared = shared_key_words(&node.config().http);
     node.store().set_announcement(format!(
         "{keys} keyfile={key_file} {health} {certificates} {issuer} {shared} address={address} {faults} {name}"
     ));
