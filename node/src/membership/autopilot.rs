@@ -8,7 +8,6 @@ mod member_health;
 mod plan;
 mod redundancy;
 mod voters_file;
-mod zone_warnings;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -23,8 +22,8 @@ use self::address_probe::AddressProbe;
 use self::member_health::HealthTracker;
 pub use self::plan::ChangeRefused;
 use self::plan::{AutopilotSettings, ClusterView, Step};
+pub use self::redundancy::ZoneWarning;
 use self::voters_file::DeclaredVoters;
-pub use self::zone_warnings::ZoneWarning;
 use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
@@ -215,7 +214,7 @@ impl Node {
             invited_nodes: ids_where(&record, |entry| matches!(entry, NodeEntry::Invited(_))),
             failure_tolerance: redundancy::failure_tolerance(&statuses),
             findings: redundancy::findings(&record, &statuses),
-            zone_warnings: zone_warnings::warnings(&statuses, leader_zone(self).as_deref()),
+            zone_warnings: redundancy::zone_warnings(&statuses, leader_zone(self).as_deref()),
             nodes: statuses.into_iter().zip(states).collect(),
         }
     }

@@ -3,7 +3,6 @@
 mod audit_log;
 mod file_owner;
 mod recover;
-mod running_peers;
 
 use tessera_core::decide::cluster::key_rotation;
 use tessera_core::secret::Keyring;

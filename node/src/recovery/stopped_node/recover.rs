@@ -1,16 +1,30 @@
 //! Makes a stopped node the only member of its cluster.
 
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::net::{TcpStream, ToSocketAddrs as _};
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+
+use rustls::{ClientConfig, ClientConnection, RootCertStore};
+use tessera_connectors::crypto_provider;
 use tessera_core::decide::cluster::node_registry::{NodeInvitation, RegisterNode, format_id_list};
 use tessera_core::decide::cluster::recover::{InvitationKind, Recover, open_invitations};
 use tessera_core::decide::cluster::unseen_otps::SkipSummary;
 use tessera_core::time::UnixMillis;
+use tessera_raft::cluster::Member;
 use tessera_raft::recovery::restore::RestoreError;
 use tessera_raft::recovery::stopped_store::LockedDir;
 
-use super::{KeptData, StoppedNode, StoppedNodeError, as_owner, running_peers};
+use super::{KeptData, StoppedNode, StoppedNodeError, as_owner};
 use crate::backup::{decide_offline, target};
+use crate::certificates;
 use crate::config::NodeConfig;
 use crate::membership::start_request;
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+/// Also covers name resolution, whose servers may have been lost too.
+const TOTAL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The default look-ahead window, so that none of the OTPs that the survivor would have accepted next stays valid.
 pub const DEFAULT_OTPS_TO_SKIP: u64 = 10;
@@ -63,7 +77,7 @@ impl<'a> StoppedNode<'a> {
     pub fn open_for_recovery(config: &'a NodeConfig) -> Result<Self, StoppedNodeError> {
         let node = Self::load(config, lock(config)?, Some(&config.cluster.id))?;
         node.ensure_not_removed()?;
-        running_peers::ensure_none(config, node.store.other_members())?;
+        ensure_none_running(config, node.store.other_members())?;
         Ok(node)
     }
 
@@ -132,5 +146,42 @@ impl<'a> StoppedNode<'a> {
             kept: KeptData::find(&config.node.data_dir),
             invitations: open_invitations(&state, &keyring, kind, now),
         })
+    }
+}
+
+/// Fails if a member's address answers with that member's certificate. Silence proves nothing, so the operator has to
+/// confirm it too.
+fn ensure_none_running(config: &NodeConfig, members: BTreeMap<u64, Member>) -> Result<(), StoppedNodeError> {
+    let roots = certificates::load_client_cas(&config.cluster.tls.ca)?;
+    let (sender, running) = mpsc::channel();
+    for (node, Member { raft_addr: address, .. }) in members {
+        let (name, roots, sender) =
+            (certificates::node_name(&config.cluster.id, node), roots.clone(), sender.clone());
+        std::thread::spawn(move || {
+            if handshake(&address, name, roots).is_ok() {
+                // Only the first answer is awaited.
+                let _ = sender.send(StoppedNodeError::PeerRunning { node, address });
+            }
+        });
+    }
+    drop(sender);
+    running.recv_timeout(TOTAL_TIMEOUT).map_or(Ok(()), Err)
+}
+
+/// With TLS 1.3, the server proves its name before it rejects a client without a certificate.
+fn handshake(address: &str, name: String, roots: RootCertStore) -> Result<(), Box<dyn Error>> {
+    let connect = |address| TcpStream::connect_timeout(&address, CONNECT_TIMEOUT).ok();
+    let mut stream = address.to_socket_addrs()?.find_map(connect).ok_or("failed to connect")?;
+    stream.set_read_timeout(Some(TOTAL_TIMEOUT))?;
+    let config = ClientConfig::builder_with_provider(crypto_provider())
+        .with_protocol_versions(&[&rustls::version::TLS13])?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    let mut connection = ClientConnection::new(Arc::new(config), name.try_into()?)?;
+    let result = connection.complete_io(&mut stream);
+    if connection.is_handshaking() {
+        Err(result.err().map_or_else(|| "timed out".into(), Into::into))
+    } else {
+        Ok(())
     }
 }
