@@ -40,7 +40,6 @@ mod gaps;
 mod login_rollup;
 mod open;
 mod row_store;
-mod salvage;
 mod scrub;
 mod search;
 mod search_index;

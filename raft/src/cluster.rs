@@ -32,7 +32,7 @@ use crate::config::StoreConfig;
 use crate::consensus::context::NodeContext;
 use crate::consensus::divergence_check;
 use crate::consensus::membership::MembershipManager;
-use crate::diagnostics::error_chain::root_cause;
+use crate::diagnostics::root_cause;
 use crate::format::type_config::NodeId;
 use crate::integrity::member_assessment::Assessment;
 use crate::proto;

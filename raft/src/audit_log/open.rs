@@ -1,22 +1,21 @@
-//! Opens the audit log database and compacts it to reclaim the space of removed rows.
+//! Opens the audit log database, repairs it, and compacts it to reclaim the space of removed rows.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
 use parking_lot::Mutex;
 
+use super::block::{put_blocks, read_block};
 use super::database::Database;
-use super::salvage::copy_readable_rows;
 use super::search_index::Index;
 use super::{
-    ANCHOR_KEY, AuditLogError, AuditLogHead, BATCH_ROWS, CONTIGUOUS_KEY, Counters, RowReader,
-    catch_sled_panic, key, read_anchor, row_number,
+    ANCHOR_KEY, AuditLogError, AuditLogHead, BATCH_ROWS, CONTIGUOUS_KEY, ChainedRow, Counters, RowReader,
+    catch_sled_panic, encode_anchor, key, read_anchor, row_number,
 };
-use crate::diagnostics::error_chain::format_with_source;
+use crate::diagnostics::format_with_source;
 use crate::storage::disk::{DiskSpace, io_error};
 use crate::storage::wal::sync_dir;
 
@@ -27,6 +26,12 @@ const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(20);
 const COMPACTED_KEY: &[u8] = b"rewritten";
 /// Minimum number of removed rows that justifies a compaction.
 const COMPACTION_MIN_ROWS: u64 = if cfg!(test) { 1000 } else { 100_000 };
+/// More rows than fit into a block.
+const BLOCK_ROWS_MAX: u64 = 100;
+/// More rows than fit into a leaf page. Within this distance of the last readable row, every number is tried.
+const LEAF_ROWS_MAX: u64 = 2048;
+/// How far beyond the last known row to look for readable ones.
+const SEARCH_ROWS: u64 = 1 << 20;
 
 /// Opens the database in `dir`. If it is known or found to be corrupt, it is moved aside and replaced with a copy of
 /// its readable rows.
@@ -275,4 +280,37 @@ fn switch_to_copy(dir: &Path, tail: Option<AuditLogHead>) -> Result<RowReader, A
             open_when_unlocked(dir)
         }
     }
+}
+
+/// Copies the readable rows out of a corrupt database, so that one bad page costs only its own rows.
+fn copy_readable_rows(source: &RowReader, target: &Database) -> Result<(), AuditLogError> {
+    let (database, anchor) = (source.database()?, source.anchor());
+    target.meta.insert(ANCHOR_KEY, encode_anchor(anchor))?;
+    let known = source.tail().unwrap_or(anchor).number.max(source.status().contiguous_up_to);
+    let mut copied = anchor.number.saturating_sub(BLOCK_ROWS_MAX);
+    let mut next = copied;
+    while next < known.max(copied).saturating_add(SEARCH_ROWS) {
+        match block_at_or_after(&database, next) {
+            Ok(rows) => {
+                let Some(last) = rows.last() else { break };
+                (copied, next) = (last.number, last.number.saturating_add(1));
+                let mut batch = sled::Batch::default();
+                put_blocks(&mut batch, rows.iter().collect())?;
+                target.rows.apply_batch(batch)?;
+            }
+            Err(error) if error.is_corruption() => {
+                next = next.saturating_add(1 + (next - copied) / LEAF_ROWS_MAX);
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
+fn block_at_or_after(database: &Database, number: u64) -> Result<Vec<ChainedRow>, AuditLogError> {
+    catch_sled_panic(|| {
+        let mut parts = database.rows.range(key(number, 0)..);
+        let Some((first_key, value)) = parts.next().transpose()? else { return Ok(Vec::new()) };
+        read_block(&first_key, &value, &mut parts)
+    })
 }

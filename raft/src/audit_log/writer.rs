@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use super::row_store::RowStore;
 use super::{AuditLogError, BATCH_ROWS, ChainedRow, Request, RowReader, SALVAGE_INTERVAL, open};
-use crate::diagnostics::error_chain::{format_with_source, root_cause};
+use crate::diagnostics::{format_with_source, root_cause};
 use crate::storage::disk::{DiskSpace, MIN_FREE_BYTES, io_error, is_fd_exhaustion};
 
 /// The pause between two steps of a scan or a deletion.

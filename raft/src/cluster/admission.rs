@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::{ClusterError, JoinRequest, Member, RandomId, Store};
-use crate::diagnostics::error_chain::root_cause;
+use crate::diagnostics::root_cause;
 use crate::format::type_config::NodeId;
 use crate::proto::OrderRequest;
 use crate::proto::join_reply::Reply;

@@ -12,7 +12,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use crate::consensus::context::NodeContext;
-use crate::diagnostics::error_chain::format_with_source;
+use crate::diagnostics::format_with_source;
 use crate::snapshot::verify;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

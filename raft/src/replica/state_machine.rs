@@ -20,8 +20,8 @@ use tokio::sync::{Notify, oneshot, watch};
 
 use crate::audit_log::ChainedRow;
 use crate::concurrency::blocking::{lower_priority, run_blocking_if_large};
-use crate::diagnostics::error_chain::format_with_source;
 use crate::diagnostics::fault_injection::{self, Step};
+use crate::diagnostics::format_with_source;
 use crate::format::batch::{Batch, Command, CommandReply, ParsedCommand};
 use crate::format::format_level;
 use crate::format::type_config::{BatchReply, Entry, LogId, Payload, StoredMembership, TypeConfig};
