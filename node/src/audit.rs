@@ -185,20 +185,14 @@ impl AuditLogReader {
         let mut rows = BTreeMap::new();
         for number in ascending {
             let Some((row, proven)) = proof.row(number)? else { continue };
-            rows.insert(
-                number,
-                match row.decode() {
-                    Ok(AuditLogRow::Audit(row)) => {
-                        CheckedAuditRow { number, row, integrity_verified: proven }
-                    }
-                    Ok(AuditLogRow::Report(_) | AuditLogRow::Seal(_)) => continue,
-                    Err(_) => {
-                        let row =
-                            AuditRowV1 { info: "this row cannot be read".into(), ..AuditRowV1::default() };
-                        CheckedAuditRow { number, row, integrity_verified: false }
-                    }
-                },
-            );
+            let (row, integrity_verified) = match row.decode() {
+                Ok(AuditLogRow::Audit(row)) => (row, proven),
+                Ok(AuditLogRow::Report(_) | AuditLogRow::Seal(_)) => continue,
+                Err(_) => {
+                    (AuditRowV1 { info: "this row cannot be read".into(), ..AuditRowV1::default() }, false)
+                }
+            };
+            rows.insert(number, CheckedAuditRow { number, row, integrity_verified });
         }
         Ok(numbers.iter().filter_map(|number| rows.remove(number)).collect())
     }

@@ -440,11 +440,6 @@ impl Node {
         self.inner.stopping.send_replace(true);
     }
 
-    /// Transfers leadership if this node is the leader. A failure is logged, and [`Node::shutdown`] tries again.
-    pub async fn transfer_leadership(&self) {
-        self.store().step_down().await;
-    }
-
     /// Cancels the background tasks and waits until they have ended.
     pub(crate) async fn stop_tasks(&self) {
         let mut tasks = std::mem::take(&mut *self.inner.tasks.lock());

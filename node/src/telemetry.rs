@@ -80,14 +80,11 @@ fn merge_levels(local_levels: &str, settings: &Settings) -> String {
     let mut levels = local_levels.to_owned();
     for (key, _) in settings.iter() {
         let Some(level) = settings.text(key.as_str()).filter(|level| is_log_level(level)) else { continue };
-        match key.as_str().strip_prefix(LOG_LEVEL) {
-            Some("") => levels += &format!(",{level}"),
-            Some(rest) => {
-                if let Some(logger) = rest.strip_prefix('.') {
-                    levels += &format!(",{logger}={level}");
-                }
-            }
-            None => {}
+        let Some(rest) = key.as_str().strip_prefix(LOG_LEVEL) else { continue };
+        if rest.is_empty() {
+            levels += &format!(",{level}");
+        } else if let Some(logger) = rest.strip_prefix('.') {
+            levels += &format!(",{logger}={level}");
         }
     }
     levels

@@ -264,7 +264,7 @@ async fn serve(config: NodeConfig, file: PathBuf, stop_with_parent: bool) -> any
     node.announce_shutdown();
     if let StopReason::Terminated = reason {
         // The node keeps serving during the leadership transfer, so clients do not notice the transfer.
-        node.transfer_leadership().await;
+        node.store().step_down().await;
         phase.send_replace(ServerState::Draining);
         signals.run_unless_signalled(tokio::time::sleep(drain)).await;
     }

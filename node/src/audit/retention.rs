@@ -126,14 +126,12 @@ async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError>
         return Ok(0);
     };
     let request = TrimAuditLog { number: last.number, hash: last.hash };
-    match node.run_internal("audit/retention", request).await?.map_err(RetentionError::Refused)? {
-        true => {
-            let count = last.number.saturating_sub(removed.map_or(0, |(number, _)| number));
-            tracing::info!(rows = count, last = last.number, "trimmed the audit log to its retention limits");
-            Ok(count)
-        }
-        false => Ok(0),
+    if !node.run_internal("audit/retention", request).await?.map_err(RetentionError::Refused)? {
+        return Ok(0);
     }
+    let count = last.number.saturating_sub(removed.map_or(0, |(number, _)| number));
+    tracing::info!(rows = count, last = last.number, "trimmed the audit log to its retention limits");
+    Ok(count)
 }
 
 /// The inputs that determine which rows are removed.
