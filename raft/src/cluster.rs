@@ -259,9 +259,6 @@ impl Store {
         let inner = &self.inner;
         let metrics = inner.raft.current_metrics();
         let members = metrics.membership_config.membership();
-        // Read the revision before building the struct. If it were read inside the struct literal, the lock would still
-        // be held when `is_behind` tries to acquire it.
-        let revision = inner.published_state.applied().borrow().revision.0;
         LocalStatus {
             node_id: inner.node,
             role: role(metrics.state),
@@ -269,7 +266,6 @@ impl Store {
             term: metrics.current_term,
             last_log_index: metrics.last_log_index.unwrap_or_default(),
             applied_index: inner.published_state.applied_index().unwrap_or_default(),
-            revision,
             snapshot_index: metrics.snapshot.map_or(0, |id| id.index),
             voters: members.voter_ids().collect(),
             members: members.nodes().map(|(id, info)| (*id, info.clone())).collect(),

@@ -24,7 +24,6 @@ pub struct LocalStatus {
     pub term: u64,
     pub last_log_index: u64,
     pub applied_index: u64,
-    pub revision: u64,
     /// Index of the last entry in this node's newest snapshot.
     pub snapshot_index: u64,
     pub voters: Vec<u64>,
