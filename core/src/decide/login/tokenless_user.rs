@@ -179,7 +179,11 @@ const SEPARATORS_MAX: usize = 2;
 ///
 /// A client such as a VPN gateway may treat `CORP\anna` as `anna`, whether or not the domain names a realm. A name with
 /// a domain or in an unknown realm is therefore accepted only if no realm has that user, with or without the domain.
-fn accepts_unknown_user(cx: &mut Context<'_>, params: &UserParams, user: &RequestUser) -> Result<bool, Stop> {
+pub(super) fn accepts_unknown_user(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    user: &RequestUser,
+) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let separators = params.user.matches(SEPARATORS).count();
     if !configuration.settings.accepts_unknown_users()
