@@ -28,6 +28,8 @@ pub struct TokenChange {
 }
 
 /// A view of the state that records reads and overlays pending writes.
+#[derive(derive_more::Debug)]
+#[debug("View({} reads, {} writes)", reads.iter().count(), writes.iter().count())]
 pub struct View<'a> {
     state: &'a dyn StateRead,
     configuration: Arc<Configuration>,
@@ -39,12 +41,6 @@ pub struct View<'a> {
 }
 
 pub(crate) struct SavedWrites(SmallMap<Key, Option<Record>>);
-
-impl std::fmt::Debug for View<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "View({} reads, {} writes)", self.reads.iter().count(), self.writes.iter().count())
-    }
-}
 
 impl<'a> View<'a> {
     /// Creates a view of a pinned state. `configuration` must have been loaded from the same state.

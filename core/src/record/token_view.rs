@@ -15,7 +15,8 @@ use crate::user::Owner;
 
 /// A borrowed string with deferred UTF-8 validation. When tokens are listed, most strings are only compared, which is
 /// cheaper than validating them.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, derive_more::Debug)]
+#[debug("{:?}", self.as_str())]
 pub struct RawStr<'a>(&'a [u8]);
 
 impl<'a> RawStr<'a> {
@@ -45,12 +46,6 @@ impl<'a> From<&'a str> for RawStr<'a> {
 impl PartialEq<str> for RawStr<'_> {
     fn eq(&self, text: &str) -> bool {
         self.0 == text.as_bytes()
-    }
-}
-
-impl fmt::Debug for RawStr<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.as_str().fmt(f)
     }
 }
 

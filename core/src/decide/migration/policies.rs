@@ -1,7 +1,7 @@
 //! `migration/policies`: writes all policies or none. A partial set could lock administrators out or drop a restriction.
 
 use std::collections::BTreeSet;
-use std::fmt;
+
 use std::sync::Arc;
 
 use serde::Deserialize;
@@ -18,7 +18,9 @@ use crate::policy::forward_server::{SEAL_CONTEXT, replace_sealed};
 use crate::record::{Fingerprint, MigratedItemV1, PolicyV1, key};
 use crate::secret::{KeyId, Keyring, Purpose, SealError, Sealed};
 
-#[derive(Clone, Deserialize)]
+#[derive(Clone, Deserialize, derive_more::Debug)]
+// Omits the other fields, because `action` may contain a secret.
+#[debug("SourcePolicy {{ name: {name:?}, .. }}")]
 #[serde(deny_unknown_fields)]
 pub struct SourcePolicy {
     pub name: String,
@@ -32,13 +34,6 @@ pub struct SourcePolicy {
     #[serde(default)]
     pub time: String,
     pub active: bool,
-}
-
-/// Omits the other fields, because `action` may contain a secret.
-impl fmt::Debug for SourcePolicy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SourcePolicy").field("name", &self.name).finish_non_exhaustive()
-    }
 }
 
 impl SourcePolicy {

@@ -1,7 +1,5 @@
 //! A token as stored on the old server. `docs/reference/endpoints.md` describes the fields.
 
-use std::fmt;
-
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 use tessera_proto::secret::{plain, plain_if_set};
@@ -9,7 +7,9 @@ use tessera_proto::secret::{plain, plain_if_set};
 use crate::algo::foreign_hash::ForeignHash;
 use crate::secret::SecretText;
 
-#[derive(Clone, Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize, derive_more::Debug)]
+// Omits the other fields, because `info` may contain secrets.
+#[debug("SourceToken {{ serial: {serial:?}, .. }}")]
 #[serde(default, deny_unknown_fields)]
 pub struct SourceToken {
     pub serial: String,
@@ -34,13 +34,6 @@ pub struct SourceToken {
     /// The token info, with LinOTP's keys.
     pub info: Map<String, Value>,
     pub usage: SourceUsage,
-}
-
-/// Omits the other fields, because `info` may contain secrets.
-impl fmt::Debug for SourceToken {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SourceToken").field("serial", &self.serial).finish_non_exhaustive()
-    }
 }
 
 impl SourceToken {

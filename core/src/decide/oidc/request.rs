@@ -2,7 +2,6 @@
 //!
 //! A request is never stored. The browser repeats it at every step, and every step validates it again.
 
-use std::fmt;
 use std::sync::Arc;
 
 use data_encoding::BASE64URL_NOPAD;
@@ -46,14 +45,9 @@ const QUERY_BYTES_MAX: usize = 48 * 1024;
 const FORM_POST: &str = "form_post";
 
 /// A request's parameters, including repeated ones.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, derive_more::Debug)]
+#[debug("{:?}", Vec::from_iter(self.0.iter().map(|(name, _)| name)))]
 pub struct Params(pub Vec<(String, String)>);
-
-impl fmt::Debug for Params {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.0.iter().map(|(name, _)| name)).finish()
-    }
-}
 
 impl Params {
     /// An empty value counts as omitted (RFC 6749 section 3.1).

@@ -3,7 +3,6 @@
 #[cfg(test)]
 mod tests;
 
-use std::fmt;
 use std::sync::Arc;
 
 pub use tessera_proto::ListSigningKeys;
@@ -146,16 +145,12 @@ impl SigningKeys {
     }
 }
 
+#[derive(derive_more::Debug)]
+#[debug("NewKey({})", algorithm.name())]
 pub struct NewKey {
     pub algorithm: SigningAlgorithm,
     pub public_key: Box<[u8]>,
     pub private_key: Zeroizing<Vec<u8>>,
-}
-
-impl fmt::Debug for NewKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "NewKey({})", self.algorithm.name())
-    }
 }
 
 /// Removes expired keys, and adds the given ones if new keys are still needed. Several nodes may try at once.
