@@ -431,16 +431,16 @@ impl Policy {
         if lookup.skip_false_actions && self.is_skipped_as_false(lookup.action) {
             return Ok(Err(Column::Action));
         }
-        let ignored = lookup.scope.ignored_conditions();
-        let realm = match subject.realm.filter(|_| lookup.check_all_conditions || !ignored.realm) {
+        let checks_realm = lookup.check_all_conditions || !lookup.scope.ignores_realm();
+        let checks_client = lookup.check_all_conditions || lookup.scope != Scope::Admin;
+        let realm = match subject.realm.filter(|_| checks_realm) {
             None => None,
             Some(realm) => match self.realm.specificity(realm) {
                 None => return Ok(Err(Column::Realm)),
                 class => class,
             },
         };
-        let client = match subject.request_client().filter(|_| lookup.check_all_conditions || !ignored.client)
-        {
+        let client = match subject.request_client().filter(|_| checks_client) {
             None => None,
             Some(client) => match self.match_client(lookup, subject, client)? {
                 None => return Ok(Err(Column::Client)),

@@ -55,21 +55,15 @@ impl Scope {
     /// Returns true if the scope's user column refers to administrators. Only then does `*` grant all actions.
     #[must_use]
     pub const fn applies_to_administrators(self) -> bool {
-        matches!(self, Self::Admin) || self.ignored_conditions().realm
+        matches!(self, Self::Admin) || self.ignores_realm()
     }
 
+    /// Returns true if the realm column has no effect in this scope.
     #[must_use]
-    pub const fn ignored_conditions(self) -> IgnoredConditions {
-        use Scope::{Admin, Audit, Cluster, Monitoring, ReportingAccess, System, Tools};
-        let realm = matches!(self, Audit | Cluster | Monitoring | ReportingAccess | System | Tools);
-        IgnoredConditions { realm, client: matches!(self, Admin) }
+    pub const fn ignores_realm(self) -> bool {
+        use Scope::{Audit, Cluster, Monitoring, ReportingAccess, System, Tools};
+        matches!(self, Audit | Cluster | Monitoring | ReportingAccess | System | Tools)
     }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct IgnoredConditions {
-    pub realm: bool,
-    pub client: bool,
 }
 
 impl fmt::Display for Scope {

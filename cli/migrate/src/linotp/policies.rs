@@ -36,7 +36,7 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
         conditions::drop_ignored_exclusions(&mut record, entry);
         let fields = PolicyFields::from_record(&record);
         record.active = if fields.active { "True" } else { "False" }.into();
-        if fields.realm.is_empty() && scope.ignored_conditions().realm {
+        if fields.realm.is_empty() && scope.ignores_realm() {
             record.realm = "*".into();
         }
         if fields.active && scope.applies_to_administrators() {
@@ -148,7 +148,7 @@ impl OldPolicy<'_> {
             return Err("none of the policy's actions is supported".to_owned());
         }
         // The scopes that ignore the realm ignored the time too, so a narrower window would be further from LinOTP.
-        if !self.scope.ignored_conditions().realm {
+        if !self.scope.ignores_realm() {
             let time = conditions::translate_time(&record.time)
                 .ok_or("the time condition never matched in LinOTP")?;
             if *time != *record.time {

@@ -22,7 +22,7 @@ enum Unknown {
 }
 
 fn missing(configuration: &Configuration, policy: &Policy) -> Vec<Unknown> {
-    let ignores_realm = policy.scope.is_some_and(|scope| scope.ignored_conditions().realm);
+    let ignores_realm = policy.scope.is_some_and(|scope| scope.ignores_realm());
     let target = policy.explicit_value(&SETREALM).filter(|name| !name.trim().is_empty());
     let users = policy.user().ok();
     let realms = policy.realm().names().filter(|_| !ignores_realm).map(|name| (Column::Realm, name));
