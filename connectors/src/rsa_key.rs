@@ -29,7 +29,7 @@ pub(crate) fn generate_base64() -> Result<SecretText, KeyError> {
 
 #[cfg(test)]
 mod tests {
-    use tessera_core::algo::rsa::{PhoneKey, SigningKey};
+    use tessera_core::algo::rsa::{SigningKey, is_usable_phone_key};
 
     use super::*;
 
@@ -40,6 +40,6 @@ mod tests {
         assert_eq!(key.sign("text"), key.sign("text"));
         assert_ne!(key.sign("text"), key.sign("texts"));
         // The PKCS#1 public key is not a valid phone key.
-        assert!(!PhoneKey::new(&key.encoded_public_key()).is_usable());
+        assert!(!is_usable_phone_key(&key.encoded_public_key()));
     }
 }

@@ -41,33 +41,23 @@ impl SigningKey {
     }
 }
 
-/// A phone's public key, exactly as received.
-#[derive(Clone, Copy, Debug)]
-pub struct PhoneKey<'a>(&'a str);
+/// Checks a phone's public key, exactly as received.
+#[must_use]
+pub fn is_usable_phone_key(key: &str) -> bool {
+    pkcs1(key).is_some_and(|key| (256..=KEY_LEN_MAX).contains(&key.len()))
+}
 
-impl<'a> PhoneKey<'a> {
-    #[must_use]
-    pub const fn new(text: &'a str) -> Self {
-        Self(text)
-    }
+#[must_use]
+pub fn is_signed_by_phone(key: &str, text: &str, signature: &str) -> bool {
+    let signature = BASE32.decode(signature.trim().as_bytes());
+    let (Some(key), Ok(signature)) = (pkcs1(key), signature) else { return false };
+    UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key).verify(text.as_bytes(), &signature).is_ok()
+}
 
-    #[must_use]
-    pub fn is_usable(&self) -> bool {
-        self.pkcs1().is_some_and(|key| (256..=KEY_LEN_MAX).contains(&key.len()))
-    }
-
-    fn pkcs1(&self) -> Option<Vec<u8>> {
-        let der = base64url::decode(self.0)?;
-        let key = PublicKey::read(&der).filter(|key| key.algorithm == RSA_OID)?;
-        Some(key.bits.to_vec())
-    }
-
-    #[must_use]
-    pub fn verify(&self, text: &str, signature: &str) -> bool {
-        let signature = BASE32.decode(signature.trim().as_bytes());
-        let (Some(key), Ok(signature)) = (self.pkcs1(), signature) else { return false };
-        UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key).verify(text.as_bytes(), &signature).is_ok()
-    }
+fn pkcs1(phone_key: &str) -> Option<Vec<u8>> {
+    let der = base64url::decode(phone_key)?;
+    let key = PublicKey::read(&der).filter(|key| key.algorithm == RSA_OID)?;
+    Some(key.bits.to_vec())
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 use serde_json::Map;
 use tessera_client::Secret;
 use tessera_core::algo::code_list::{self, CODES_MAX};
-use tessera_core::algo::rsa::{PhoneKey, SigningKey};
+use tessera_core::algo::rsa::{SigningKey, is_usable_phone_key};
 use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::text::base64url;
 use uuid::Uuid;
@@ -70,7 +70,7 @@ fn passkey(source: &OldToken) -> Option<Passkey> {
 /// token's seed, so that it is stored encrypted.
 fn push(source: &OldToken, token: &mut SourceToken) -> Result<(), String> {
     let phone_key = pem_body(source, PHONE_KEY);
-    if !PhoneKey::new(&phone_key).is_usable() {
+    if !is_usable_phone_key(&phone_key) {
         return Err("the phone's key is not an RSA key of at least 2048 bits".to_owned());
     }
     let server_key = pem_body(source, SERVER_KEY);

@@ -43,16 +43,12 @@ fn challenge_signatures_match_privacyidea() {
 
 #[test]
 fn verifies_phone_signatures() {
-    let phone = PhoneKey::new(PHONE_PUBLIC_KEY);
-    assert!(phone.is_usable());
-    assert!(phone.verify("PIPU0001ABCD|2026-01-02T03:04:05.678901Z", POLL_SIGNATURE));
+    let verify = |text: &str, signature: &str| is_signed_by_phone(PHONE_PUBLIC_KEY, text, signature);
+    assert!(is_usable_phone_key(PHONE_PUBLIC_KEY));
+    assert!(verify("PIPU0001ABCD|2026-01-02T03:04:05.678901Z", POLL_SIGNATURE));
     let accept = format!("{NONCE}|PIPU0001ABCD");
-    assert!(phone.verify(&accept, ACCEPT_SIGNATURE));
-    assert!(
-        !phone.verify(&accept, POLL_SIGNATURE)
-            && !phone.verify(&accept, "")
-            && !phone.verify("", ACCEPT_SIGNATURE)
-    );
+    assert!(verify(&accept, ACCEPT_SIGNATURE));
+    assert!(!verify(&accept, POLL_SIGNATURE) && !verify(&accept, "") && !verify("", ACCEPT_SIGNATURE));
     // For these signatures, the test vectors contain only a hash of each signature.
     let secret = key(PHONE_PRIVATE_KEY);
     for (text, expected) in [
@@ -71,13 +67,13 @@ fn verifies_phone_signatures() {
     ] {
         let signature = secret.sign(text).unwrap();
         assert_eq!(hash(&signature), expected, "{text}");
-        assert!(phone.verify(text, &signature));
+        assert!(verify(text, &signature));
     }
 }
 
 #[test]
 fn rejects_invalid_phone_keys() {
-    assert!(PhoneKey::new(&format!("{PHONE_PUBLIC_KEY}\n")).is_usable());
+    assert!(is_usable_phone_key(&format!("{PHONE_PUBLIC_KEY}\n")));
     for bad in [
         "",
         "AA",
@@ -85,6 +81,6 @@ fn rejects_invalid_phone_keys() {
         &PHONE_PUBLIC_KEY[..100],
         &format!("{PHONE_PUBLIC_KEY}AAAA"),
     ] {
-        assert!(!PhoneKey::new(bad).is_usable(), "{bad}");
+        assert!(!is_usable_phone_key(bad), "{bad}");
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::{PRIVACYIDEA_APP, PUSH_APP_KEY, PushChallengeData, PushResponse, UNPAIRED, append_origin};
-use crate::algo::rsa::{PhoneKey, SigningKey};
+use crate::algo::rsa::{SigningKey, is_signed_by_phone, is_usable_phone_key};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{PolicyTarget, value};
@@ -195,7 +195,7 @@ impl PhoneEnrollment<'_> {
         if is_expired || !(is_retry || is_stored_as(CREDENTIAL)) {
             return Ok(None);
         }
-        if !PhoneKey::new(self.public_key).is_usable() {
+        if !is_usable_phone_key(self.public_key) {
             let problem = "expected a base64-encoded RSA key of at least 2048 bits";
             return Err(Refusal::invalid("pubkey", problem).into());
         }
@@ -253,7 +253,7 @@ impl Phone<'_> {
         let is_free =
             self.token.token_type == TokenType::Push && super::uses_privacyidea_app(&self.token.info);
         let key = token_info::text(&self.token.info, PUBLIC_KEY).filter(|_| is_free);
-        key.is_some_and(|key| PhoneKey::new(key).verify(text, signature))
+        key.is_some_and(|key| is_signed_by_phone(key, text, signature))
     }
 
     /// Returns the code that the phone displays after approval, if the challenge uses one.
