@@ -5,6 +5,16 @@ use crate::record::UsageV1;
 use crate::settings::{LastAccess, Settings};
 use crate::time::UnixMillis;
 
+// The strftime directives that keep each part of a time.
+const YEAR: &str = "Yyxc";
+const MONTH: &str = "mbBjxc";
+const DAY: &str = "djxc";
+const HOUR: &str = "HXc";
+const MINUTE: &str = "MXc";
+const SECOND: &str = "SXc";
+/// Those from `a` on are valid, but do not affect the time.
+const SUPPORTED: &str = "YymbBdjHIpMSxXcaAwfUWZz%";
+
 /// Returns the access time to record, if any.
 ///
 /// The setting is a boolean or a strftime format. With a format, only the parts of the time that appear in it are kept.
@@ -14,23 +24,24 @@ pub(crate) fn access_time_to_record(settings: &Settings, now: UnixMillis) -> Opt
     match settings.last_access() {
         LastAccess::Off => None,
         LastAccess::Exact => Some(UnixMillis::from_seconds(now.seconds())),
-        LastAccess::Coarse(format) => FormatFields::parse(format)?.truncate(now),
+        LastAccess::Coarse(format) => truncate(now, format),
     }
 }
 
 /// Returns how much earlier than the login a recorded time can be, or `None` if logins are not recorded.
 pub(crate) fn precision_seconds(settings: &Settings) -> Option<u64> {
-    let fields = match settings.last_access() {
-        LastAccess::Off => return None,
-        LastAccess::Exact => return Some(0),
-        LastAccess::Coarse(format) => FormatFields::parse(format).filter(|fields| fields.has_year)?,
-    };
-    let days = match (fields.has_month, fields.day) {
-        (true, true) => 1,
-        (true, false) => 31,
-        (false, _) => 366,
-    };
-    Some(days * 86_400)
+    match settings.last_access() {
+        LastAccess::Off => None,
+        LastAccess::Exact => Some(0),
+        LastAccess::Coarse(format) => {
+            let days = match (has(format, MONTH), has(format, DAY)) {
+                (true, true) => 1,
+                (true, false) => 31,
+                (false, _) => 366,
+            };
+            is_usable(format).then_some(days * 86_400)
+        }
+    }
 }
 
 /// Records a use that is not a direct login with the token, so that the token does not count as unused.
@@ -39,77 +50,36 @@ pub(crate) fn record_indirect_use(cx: &mut Context<'_>, usage: &mut UsageV1) {
     usage.last_success_at = time.or(usage.last_success_at);
 }
 
-#[derive(Clone, Copy, Default)]
-struct FormatFields {
-    has_year: bool,
-    has_month: bool,
-    day: bool,
-    has_hour: bool,
-    hour12: bool,
-    am_pm: bool,
-    minute: bool,
-    second: bool,
+/// Yields the letter after each `%`, or `None` if the format ends there.
+fn directives(format: &str) -> impl Iterator<Item = Option<char>> {
+    let mut rest = format.chars();
+    std::iter::from_fn(move || {
+        rest.find(|letter| *letter == '%')?;
+        Some(rest.next())
+    })
 }
 
-impl FormatFields {
-    /// Returns `None` if the format contains an unsupported directive.
-    fn parse(format: &str) -> Option<Self> {
-        let mut fields = Self::default();
-        let mut rest = format.chars();
-        while let Some(c) = rest.next() {
-            if c == '%' {
-                fields.add(rest.next()?)?;
-            }
-        }
-        Some(fields)
-    }
+fn has(format: &str, any_of: &str) -> bool {
+    directives(format).flatten().any(|letter| any_of.contains(letter))
+}
 
-    fn add(&mut self, directive: char) -> Option<()> {
-        match directive {
-            'Y' | 'y' => self.has_year = true,
-            'm' | 'b' | 'B' => self.has_month = true,
-            'd' => self.day = true,
-            'j' => (self.has_month, self.day) = (true, true),
-            'H' => self.has_hour = true,
-            'I' => self.hour12 = true,
-            'p' => self.am_pm = true,
-            'M' => self.minute = true,
-            'S' => self.second = true,
-            'x' => self.add_date(),
-            'X' => self.add_time(),
-            'c' => {
-                self.add_date();
-                self.add_time();
-            }
-            // These format specifiers are valid, but do not affect the parsed time.
-            'a' | 'A' | 'w' | 'f' | 'U' | 'W' | 'Z' | 'z' | '%' => {}
-            _ => return None,
-        }
-        Some(())
-    }
+/// Without a year there is nothing useful to record.
+fn is_usable(format: &str) -> bool {
+    has(format, YEAR)
+        && directives(format).all(|letter| letter.is_some_and(|letter| SUPPORTED.contains(letter)))
+}
 
-    const fn add_date(&mut self) {
-        (self.has_year, self.has_month, self.day) = (true, true, true);
-    }
-
-    const fn add_time(&mut self) {
-        (self.has_hour, self.minute, self.second) = (true, true, true);
-    }
-
-    fn truncate(self, time: UnixMillis) -> Option<UnixMillis> {
-        let time = time.to_civil();
-        let keep = |included: bool, value: i8, default: i8| if included { value } else { default };
-        let hour = match (self.has_hour, self.hour12, self.am_pm) {
-            (true, ..) | (_, true, true) => time.hour(),
-            (false, true, false) => time.hour() % 12,
-            (false, false, _) => 0,
-        };
-        let (month, day) = (keep(self.has_month, time.month(), 1), keep(self.day, time.day(), 1));
-        let (minute, second) = (keep(self.minute, time.minute(), 0), keep(self.second, time.second(), 0));
-        // Without a year there is nothing useful to record.
-        let year = self.has_year.then_some(time.year())?;
-        UnixMillis::from_civil(jiff::civil::DateTime::new(year, month, day, hour, minute, second, 0).ok()?)
-    }
+fn truncate(time: UnixMillis, format: &str) -> Option<UnixMillis> {
+    let time = is_usable(format).then(|| time.to_civil())?;
+    let keep = |part: &str, value: i8, default: i8| if has(format, part) { value } else { default };
+    let hour = match (has(format, HOUR), has(format, "I"), has(format, "p")) {
+        (true, ..) | (_, true, true) => time.hour(),
+        (false, true, false) => time.hour() % 12,
+        (false, false, _) => 0,
+    };
+    let (month, day) = (keep(MONTH, time.month(), 1), keep(DAY, time.day(), 1));
+    let (minute, second) = (keep(MINUTE, time.minute(), 0), keep(SECOND, time.second(), 0));
+    UnixMillis::from_civil(jiff::civil::DateTime::new(time.year(), month, day, hour, minute, second, 0).ok()?)
 }
 
 #[cfg(test)]
