@@ -41,25 +41,10 @@ impl TokenStatus {
     /// either order.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        match text.trim() {
-            "total" => return Some(Self::TOTAL),
-            "total users" => return Some(Self::USERS),
-            _ => {}
-        }
-        let mut status = Self::TOTAL;
-        for word in text.split('&') {
-            let (field, value) = match word.trim() {
-                "active" => (&mut status.active, true),
-                "inactive" => (&mut status.active, false),
-                "assigned" => (&mut status.assigned, true),
-                "unassigned" => (&mut status.assigned, false),
-                _ => return None,
-            };
-            if field.replace(value).is_some() {
-                return None;
-            }
-        }
-        Some(status)
+        let mut words: Vec<&str> = text.split('&').map(str::trim).collect();
+        words.sort_by_key(|word| word.ends_with("assigned"));
+        let name = words.join("&");
+        Self::ALL.into_iter().find(|status| status.name() == name)
     }
 
     /// Returns true if `text` combines mutually exclusive states, such as `active&inactive`.
