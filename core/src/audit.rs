@@ -182,6 +182,8 @@ pub struct ReportRowV1 {
     pub count: u64,
 }
 
+const NO_TOKEN_TYPE: &str = "none";
+
 /// Metric labels for a login. No client can choose their values.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LoginLabels {
@@ -196,13 +198,9 @@ pub struct LoginLabels {
 impl LoginLabels {
     /// Returns the metric label combinations that are expected in every cluster.
     pub fn common_combinations() -> impl Iterator<Item = Self> {
-        let types = TokenType::ALL.iter().map(|known| known.name()).chain([Self::no_token_type_label()]);
+        let types = TokenType::ALL.iter().map(|known| known.name()).chain([NO_TOKEN_TYPE]);
         let results = [LoginResult::Accepted, LoginResult::Rejected(None)].map(LoginResult::name);
         types.flat_map(move |token_type| results.map(|result| Self { token_type, result, application: None }))
-    }
-
-    const fn no_token_type_label() -> &'static str {
-        "none"
     }
 
     /// Derives the metric labels from a transaction's audit row. Returns `None` if the request is not a login.
@@ -212,7 +210,7 @@ impl LoginLabels {
         let result = row.login_result().filter(|result| *result != LoginResult::Repeated)?.name();
         let mut types = row.token_type.split_whitespace().map(TokenType::find);
         let token_type = match types.next() {
-            None => Self::no_token_type_label(),
+            None => NO_TOKEN_TYPE,
             Some(Some(first)) if types.all(|other| other == Some(first)) => first.name(),
             Some(_) => "several",
         };

@@ -7,6 +7,7 @@
 use std::sync::LazyLock;
 
 use super::reason::{FailureReason, PLACEHOLDER};
+use crate::named_enum;
 
 /// The message of a login that was answered with a challenge.
 pub const CHALLENGE_CREATED: &str = "challenge created";
@@ -32,30 +33,22 @@ pub(crate) fn format_token_count(tokens: usize) -> String {
     format!("{TOKEN_COUNT}{tokens}")
 }
 
-/// Marks a row that does not decide its login, whatever its `success` and its message say.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
-    /// The client has had this result before.
-    Retry,
-    /// The phone has not answered yet.
-    Waiting,
-    /// Another request decides the login.
-    Intermediate,
+named_enum! {
+    /// Marks a row that does not decide its login, whatever its `success` and its message say.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(crate) enum Step {
+        /// The client has had this result before.
+        Retry = "repeated request",
+        /// The phone has not answered yet.
+        Waiting = "still waiting",
+        /// Another request decides the login.
+        Intermediate = "another step follows",
+    }
 }
 
 impl Step {
-    const ALL: [Self; 3] = [Self::Retry, Self::Waiting, Self::Intermediate];
-
-    const fn text(self) -> &'static str {
-        match self {
-            Self::Retry => "repeated request",
-            Self::Waiting => "still waiting",
-            Self::Intermediate => "another step follows",
-        }
-    }
-
     pub(crate) fn mark(self, detail: &str) -> String {
-        if detail.is_empty() { self.text().to_owned() } else { [self.text(), SEPARATOR, detail].concat() }
+        if detail.is_empty() { self.name().to_owned() } else { [self.name(), SEPARATOR, detail].concat() }
     }
 }
 
@@ -77,7 +70,7 @@ impl Detail {
 
     #[must_use]
     pub fn parse(text: &str) -> Self {
-        match Step::ALL.into_iter().find(|step| text.starts_with(step.text())) {
+        match Step::ALL.into_iter().find(|step| text.starts_with(step.name())) {
             Some(Step::Retry | Step::Waiting) => Self::Repeat,
             Some(Step::Intermediate) => Self::Challenge,
             None => Self::from_messages(text),
@@ -135,7 +128,7 @@ mod tests {
     #[test]
     fn foreign_text_cannot_pose_as_a_reason_or_a_step() {
         let reasons = FailureReason::ALL.iter().map(|reason| reason.message_with_value("1"));
-        let others = Step::ALL.map(Step::text).into_iter().chain([CHALLENGE_CREATED, PUSH_CONFIRMED]);
+        let others = Step::NAMES.into_iter().chain([CHALLENGE_CREATED, PUSH_CONFIRMED]);
         for foreign in reasons.chain(others.map(str::to_owned)) {
             for &reason in FailureReason::ALL {
                 let (note, message) = (resolver_note("ldap"), reason.message_with_value(&foreign));
