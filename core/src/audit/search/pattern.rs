@@ -36,34 +36,23 @@ impl Pattern {
     /// Parses an SQL `LIKE` pattern: `%` matches any string and `_` any character.
     #[must_use]
     pub fn from_like_pattern(text: &str) -> Self {
-        Self::new(text, |byte| match byte {
-            b'%' => Token::AnyString,
-            b'_' => Token::AnyChar,
-            other => Token::Byte(other.to_ascii_lowercase()),
-        })
+        Self::new(text, Some(b'%'), Some(b'_'))
     }
 
     /// Parses a pattern in which `*` matches any string.
     #[must_use]
     pub fn glob(text: &str) -> Self {
-        Self::new(text, |byte| match byte {
-            b'*' => Token::AnyString,
-            other => Token::Byte(other.to_ascii_lowercase()),
-        })
+        Self::new(text, Some(b'*'), None)
     }
 
     /// Like [`Self::glob`], and `?` matches any character.
     pub(crate) fn shell(text: &str) -> Self {
-        Self::new(text, |byte| match byte {
-            b'*' => Token::AnyString,
-            b'?' => Token::AnyChar,
-            other => Token::Byte(other.to_ascii_lowercase()),
-        })
+        Self::new(text, Some(b'*'), Some(b'?'))
     }
 
     #[must_use]
     pub fn exactly(text: &str) -> Self {
-        Self::new(text, |byte| Token::Byte(byte.to_ascii_lowercase()))
+        Self::new(text, None, None)
     }
 
     /// Like [`Self::exactly`], but case matters.
@@ -90,7 +79,12 @@ impl Pattern {
         Self { refinement: Some(Refinement::Meaning(details)), ..Self::glob("*") }
     }
 
-    fn new(text: &str, token: impl Fn(u8) -> Token) -> Self {
+    fn new(text: &str, any_string: Option<u8>, any_char: Option<u8>) -> Self {
+        let token = |byte: u8| match Some(byte) {
+            found if found == any_string => Token::AnyString,
+            found if found == any_char => Token::AnyChar,
+            _ => Token::Byte(byte.to_ascii_lowercase()),
+        };
         let tokens: Vec<Token> = text.bytes().map(token).collect();
         let plain = tokens.iter().all(|token| matches!(token, Token::Byte(_)));
         Self { tokens, exact: plain.then(|| text.into()), refinement: None }
