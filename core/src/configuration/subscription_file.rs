@@ -142,16 +142,10 @@ fn last_day(text: &str, installed_at: UnixMillis) -> Option<Option<u64>> {
 pub fn count_usage(state: &dyn StateRead, volume: Volume) -> u64 {
     let mut tokens = 0;
     let mut users: BTreeSet<OwnerHead<'_>> = BTreeSet::new();
-    state.for_each_token(|_, token| {
-        if token.active {
-            match (volume, token.owner) {
-                (Volume::Tokens(_), _) => tokens += u64::from(token.token_type != TokenType::Forward),
-                (Volume::Users(_), Some(owner)) => {
-                    users.insert(owner);
-                }
-                (Volume::Users(_), None) => {}
-            }
-        }
+    state.for_each_token(|_, token| match volume {
+        _ if !token.active => {}
+        Volume::Tokens(_) => tokens += u64::from(token.token_type != TokenType::Forward),
+        Volume::Users(_) => users.extend(token.owner),
     });
     match volume {
         Volume::Tokens(_) => tokens,

@@ -166,10 +166,7 @@ fn look_up(
     ids: Vec<UserId>,
     admin_resolvers: usize,
 ) -> Result<Vec<Arc<UserEntry>>, Stop> {
-    let unavailable = || {
-        let name = name_of(spec);
-        Refusal::Unavailable(text!(error_cannot_check_whether_user, name))
-    };
+    let unavailable = || Refusal::Unavailable(text!(error_cannot_check_whether_user, name = name_of(spec)));
     let configuration = cx.view.configuration();
     let policies = configuration
         .policies
@@ -214,8 +211,7 @@ fn look_up(
 }
 
 pub(super) fn protected_account_error() -> Stop {
-    let text = text!(error_do_not_permission_manage);
-    Refusal::NotAllowed(text).into()
+    Refusal::NotAllowed(text!(error_do_not_permission_manage)).into()
 }
 
 /// Fails if one of the users is protected from the caller.

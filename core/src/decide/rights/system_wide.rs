@@ -58,24 +58,12 @@ pub(crate) fn require(cx: &mut Context<'_>, action: &Action<bool>) -> Result<(),
 
 fn describe_action(action: &Action<bool>) -> String {
     let Action { scope, name, .. } = action;
-    match scope {
-        Scope::System => format!("{name} the system configuration"),
-        Scope::Audit => "view the audit log".to_owned(),
-        Scope::Tools => format!("use the tool '{name}'"),
-        Scope::Cluster if *name != cluster::READ.name => format!("manage the cluster: {scope}/{name}"),
-        Scope::Admin
-        | Scope::Authentication
-        | Scope::Authorization
-        | Scope::Cluster
-        | Scope::Enrollment
-        | Scope::GetToken
-        | Scope::Monitoring
-        | Scope::Notification
-        | Scope::Ocra
-        | Scope::Ocra2
-        | Scope::Reporting
-        | Scope::ReportingAccess
-        | Scope::Selfservice => format!("view {scope}/{name}"),
+    match (scope, *name == cluster::READ.name) {
+        (Scope::System, _) => format!("{name} the system configuration"),
+        (Scope::Audit, _) => "view the audit log".to_owned(),
+        (Scope::Tools, _) => format!("use the tool '{name}'"),
+        (Scope::Cluster, false) => format!("manage the cluster: {scope}/{name}"),
+        _ => format!("view {scope}/{name}"),
     }
 }
 

@@ -294,12 +294,8 @@ pub(crate) fn audit_serials(cx: &mut Context<'_>, serials: &[Serial]) {
             continue;
         }
         names.push(serial.as_str());
-        if let Some(token) = cx.view.token(serial) {
-            let name = token.token_type.stored_name();
-            if !types.contains(&name) {
-                types.push(name);
-            }
-        }
+        let name = cx.view.token(serial).map(|token| token.token_type.stored_name());
+        types.extend(name.filter(|name| !types.contains(name)));
         // The audit column has a length limit, so further serials would be truncated anyway.
         if names.len() == AUDITED_TOKENS_MAX {
             break;

@@ -34,11 +34,6 @@ pub(crate) fn remove_setting(cx: &mut Context<'_>, key: &str) {
 
 /// Updates the configuration's last-modified timestamp, which monitoring reports.
 pub(crate) fn mark_modified(cx: &mut Context<'_>) {
-    let text = format_timestamp(cx.facts.now);
+    let text = cx.facts.now.format("%F %T%.6f");
     set_plaintext_setting(cx, MODIFIED_KEY, &text);
-}
-
-/// Formats as `YYYY-MM-DD HH:MM:SS.mmm000` in UTC.
-fn format_timestamp(at: UnixMillis) -> String {
-    at.format("%F %T%.6f")
 }

@@ -14,8 +14,7 @@ pub fn job_state(state: &dyn StateRead) -> Arc<LeaversV1> {
 }
 
 pub(crate) fn stored_mark(state: &dyn StateRead, serial: &str) -> Option<LeaverMarkV1> {
-    let mark = state.stored(&key::LeaverMark(serial.into()))?;
-    Some(mark)
+    state.stored(&key::LeaverMark(serial.into()))
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -157,7 +157,7 @@ pub(crate) fn record_failure(
     let until = cx.facts.now.plus_seconds(lock_seconds(seconds, before));
     put_number(&mut failed.info, EXPIRY_KEY, until.0);
     put_number(&mut failed.info, LOCK_COUNT_KEY, before.saturating_add(1));
-    cx.note(&format!("token {serial} is locked until {}", format_time(until)));
+    cx.note(&format!("token {serial} is locked until {}", until.format("%F %T UTC")));
     Ok(())
 }
 
@@ -312,8 +312,4 @@ fn policy_duration(
         }
     }
     Ok(None)
-}
-
-fn format_time(at: UnixMillis) -> String {
-    at.format("%F %T UTC")
 }
