@@ -131,10 +131,9 @@ impl Connectors {
         };
         result.or_else(|error| match &error {
             ConnectorError::Busy(bottleneck) => Err(*bottleneck),
-            ConnectorError::Resolver(failure) => Ok(Answer::ResolverFailed(ResolverFailure::new(
-                failure.failure_cause().clone(),
-                error_chain(&error),
-            ))),
+            ConnectorError::Resolver(failure) => {
+                Ok(Answer::ResolverFailed(ResolverFailure::new(failure.cause.clone(), error_chain(&error))))
+            }
             ConnectorError::Signature(_)
             | ConnectorError::Hash(_)
             | ConnectorError::Key(_)

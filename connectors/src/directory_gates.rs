@@ -91,7 +91,7 @@ impl Entrance {
     async fn observe<T>(&self, call: ResolverFuture<'_, T>) -> Result<T, ResolverError> {
         let result = call.await;
         let mut health = self.health.lock();
-        match result.as_ref().map_err(ResolverError::failure_cause) {
+        match result.as_ref().map_err(|error| &error.cause) {
             Ok(_) => *health = Health { last_answer: Some(Instant::now()), last_timeout: None },
             Err(FailureCause::NoResponse) => health.last_timeout = Some(Instant::now()),
             Err(_) => health.last_timeout = None,
@@ -137,8 +137,8 @@ impl DirectoryGates {
         };
         let result = entrance.observe(call()).await;
         match result {
-            Err(error) if directory.is_busy(kind) && may_come_from_load(error.failure_cause()) => {
-                if *error.failure_cause() == FailureCause::NoResponse {
+            Err(error) if directory.is_busy(kind) && may_come_from_load(&error.cause) => {
+                if error.cause == FailureCause::NoResponse {
                     permit.back_off();
                 }
                 Err(TurnedAway)

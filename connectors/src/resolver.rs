@@ -81,44 +81,30 @@ fn matches_term(entry: &UserEntry, term: &SearchTerm) -> bool {
 
 /// A resolver failure. Never means "not found" or "wrong password".
 #[derive(Debug, Clone, thiserror::Error)]
-pub enum ResolverError {
-    /// The resolver is temporarily unreachable; a retry may succeed.
-    #[error("resolver {resolver} is unavailable")]
-    Unavailable {
-        resolver: String,
-        cause: FailureCause,
-        #[source]
-        source: Arc<dyn Error + Send + Sync>,
-    },
-    /// The resolver is unusable until an administrator changes its configuration.
-    #[error("resolver {resolver} is misconfigured")]
-    Misconfigured {
-        resolver: String,
-        cause: FailureCause,
-        #[source]
-        source: Arc<dyn Error + Send + Sync>,
-    },
+#[error("resolver {resolver} is {}", if self.is_misconfigured { "misconfigured" } else { "unavailable" })]
+pub struct ResolverError {
+    resolver: String,
+    /// Whether an administrator has to change the configuration. Otherwise, a retry may succeed.
+    pub is_misconfigured: bool,
+    pub cause: FailureCause,
+    source: Arc<dyn Error + Send + Sync>,
 }
 
 impl ResolverError {
-    #[must_use]
-    pub const fn failure_cause(&self) -> &FailureCause {
-        let (Self::Unavailable { cause, .. } | Self::Misconfigured { cause, .. }) = self;
-        cause
-    }
-
     pub(crate) fn unavailable(
         resolver: &str,
         cause: FailureCause,
         source: impl Error + Send + Sync + 'static,
     ) -> Self {
-        Self::Unavailable { resolver: resolver.to_owned(), cause, source: Arc::new(source) }
+        Self { resolver: resolver.to_owned(), is_misconfigured: false, cause, source: Arc::new(source) }
     }
 
     /// The resolver has answered, but with data that breaks the contract.
     fn invalid_data(resolver: &str, problem: String) -> Self {
-        let source = Arc::new(ResolverFailure::other(problem));
-        Self::Misconfigured { resolver: resolver.to_owned(), cause: FailureCause::Other, source }
+        Self {
+            is_misconfigured: true,
+            ..Self::unavailable(resolver, FailureCause::Other, ResolverFailure::other(problem))
+        }
     }
 }
 

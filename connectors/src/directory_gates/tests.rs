@@ -56,9 +56,8 @@ async fn a_closed_port_or_missing_table_is_an_outage_even_in_a_crowd() {
     join_all((0..10).map(|_| look_up(&gates, &ldap, true))).await;
     assert!(gates.is_busy(&ldap, CallKind::Lookup));
     for cause in [FailureCause::ConnectionRefused, FailureCause::TableNotFound] {
-        let source = Arc::new(ResolverFailure::other("gone"));
-        let call =
-            async { Err::<(), _>(ResolverError::Unavailable { resolver: String::new(), cause, source }) };
+        let source = ResolverFailure::other("gone");
+        let call = async { Err::<(), _>(ResolverError::unavailable("", cause, source)) };
         let result = gates.call(&ldap, CallKind::Lookup, &ticket(1000), || Box::pin(call)).await;
         assert!(matches!(result, Ok(Err(_))), "no crowd causes this");
     }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use tessera_core::configuration::fields::{self, Field};
 use tessera_core::record::{Parameter, ResolverV1};
@@ -141,6 +140,6 @@ impl<'a> Definition<'a> {
                 FailureCause::Other
             }
         };
-        ResolverError::Misconfigured { resolver: self.name.to_owned(), cause, source: Arc::new(error) }
+        ResolverError { is_misconfigured: true, ..ResolverError::unavailable(self.name, cause, error) }
     }
 }

@@ -86,7 +86,7 @@ impl LdapResolver {
     /// Reads the definition without connecting.
     ///
     /// # Errors
-    /// Returns [`ResolverError::Misconfigured`] if the definition is invalid.
+    /// Fails if the definition is invalid.
     pub(crate) async fn new(
         definition: &Definition<'_>,
         failed: Arc<FailedServers>,
@@ -331,7 +331,7 @@ impl LdapResolver {
         Ok((users.collect(), found.truncated))
     }
 
-    /// Boxes an operation and reports its failure as [`ResolverError::Unavailable`].
+    /// Boxes an operation and reports its failure as an outage.
     fn run<'a, T: 'a>(
         &'a self,
         work: impl Future<Output = Result<T, DirectoryError>> + Send + 'a,

@@ -88,7 +88,7 @@ impl PasswdResolver {
     ///
     /// # Errors
     ///
-    /// [`ResolverError::Unavailable`] when the file cannot be read, [`ResolverError::Misconfigured`] when it is
+    /// The resolver is unavailable when the file cannot be read, and misconfigured when it is
     /// not a regular file, exceeds [`FILE_BYTES_MAX`] or has no valid lines.
     pub fn open(config: &PasswdConfig) -> Result<Self, ResolverError> {
         let resolver = Self::new(config);

@@ -183,7 +183,7 @@ impl SqlResolver {
         task.await.map_err(|error| error.to_string())
     }
 
-    /// Boxes an operation and reports its failure as [`ResolverError::Unavailable`].
+    /// Boxes an operation and reports its failure as an outage.
     fn run<'a, T: 'a>(
         &'a self,
         work: impl Future<Output = Result<T, DatabaseError>> + Send + 'a,

@@ -193,8 +193,7 @@ async fn an_invalid_line_fails_only_the_lookups_that_it_may_answer() {
 #[track_caller]
 fn assert_rejected(result: &Result<PasswdResolver, ResolverError>, misconfigured: bool) {
     match result {
-        Err(ResolverError::Misconfigured { .. }) => assert!(misconfigured, "should be unavailable"),
-        Err(ResolverError::Unavailable { .. }) => assert!(!misconfigured, "should be misconfigured"),
+        Err(error) => assert_eq!(error.is_misconfigured, misconfigured, "{error}"),
         Ok(_) => panic!("should be refused"),
     }
 }
@@ -255,7 +254,7 @@ async fn users_of_a_deleted_file_are_not_served() {
     let (dir, resolver) = resolver("alice:x:1:1:\n");
     let users = dir.path().join("users");
     fs::remove_file(&users).unwrap();
-    assert!(matches!(resolver.refresh(), Err(ResolverError::Unavailable { .. })));
+    assert!(matches!(resolver.refresh(), Err(ResolverError { is_misconfigured: false, .. })));
     assert!(resolver.find_by_login("alice").await.is_err());
     assert!(resolver.check_password(&"1".into(), &"password".into()).await.is_err());
     assert!(resolver.inspect().await.is_err());

@@ -1,6 +1,5 @@
 //! Reads the password file and detects changes to it.
 
-use std::error::Error;
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
@@ -41,19 +40,18 @@ pub enum LoadError {
 
 impl LoadError {
     pub(super) fn to_resolver_error(self: &Arc<Self>, resolver: &str) -> ResolverError {
-        let resolver = resolver.to_owned();
-        let source: Arc<dyn Error + Send + Sync> = Arc::<Self>::clone(self);
         let cause = match &**self {
             LoadError::Unreadable { source, .. } => io_cause(source),
             LoadError::NotAFile { .. } => FailureCause::FileNotFound,
             LoadError::TooLarge { .. } => FailureCause::Other,
             LoadError::NoUsableLine { .. } => FailureCause::NoUsableLine,
         };
-        match **self {
-            LoadError::Unreadable { .. } => ResolverError::Unavailable { resolver, cause, source },
-            LoadError::NotAFile { .. } | LoadError::TooLarge { .. } | LoadError::NoUsableLine { .. } => {
-                ResolverError::Misconfigured { resolver, cause, source }
-            }
+        let is_misconfigured = !matches!(**self, LoadError::Unreadable { .. });
+        ResolverError {
+            resolver: resolver.to_owned(),
+            is_misconfigured,
+            cause,
+            source: Arc::<Self>::clone(self),
         }
     }
 }
