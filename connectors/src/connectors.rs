@@ -19,7 +19,7 @@ use tessera_core::user::{UserEntry, UserId};
 use crate::admission::{Bottleneck, Sender, Ticket, TurnedAway};
 use crate::directory_gates::{CallKind, DirectoryGates};
 use crate::error::error_chain;
-use crate::hasher::{Hasher, HasherError};
+use crate::hasher::Hasher;
 use crate::message::Messenger;
 use crate::message::attempts::DeliveryAttempts;
 use crate::message::error::DeliveryError;
@@ -495,21 +495,12 @@ enum ConnectorError {
     #[error("task cancelled because the node is shutting down")]
     Interrupted(#[from] tokio::task::JoinError),
     #[error(transparent)]
-    Busy(Bottleneck),
+    Busy(#[from] Bottleneck),
 }
 
 impl From<TurnedAway> for ConnectorError {
     fn from(TurnedAway: TurnedAway) -> Self {
         Self::Busy(Bottleneck::Directory)
-    }
-}
-
-impl From<HasherError> for ConnectorError {
-    fn from(error: HasherError) -> Self {
-        match error {
-            HasherError::Busy => Self::Busy(Bottleneck::Hashing),
-            HasherError::Interrupted(error) => Self::Interrupted(error),
-        }
     }
 }
 

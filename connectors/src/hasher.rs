@@ -4,18 +4,12 @@ use std::num::NonZero;
 
 use tokio::task::{JoinError, spawn_blocking};
 
-use crate::admission::{Gate, Sender, Ticket, TurnedAway};
+use crate::admission::{Bottleneck, Gate, Sender, Ticket, TurnedAway};
 
 /// Each hash may need 128 MiB of memory, and anyone can start one.
 const CONCURRENT_HASHES_MAX: usize = 8;
 
 pub(crate) struct Hasher(Gate);
-
-#[derive(Debug)]
-pub(crate) enum HasherError {
-    Busy,
-    Interrupted(JoinError),
-}
 
 impl Hasher {
     pub(crate) fn new() -> Self {
@@ -28,15 +22,15 @@ impl Hasher {
         sender: Sender,
         ticket: &Ticket,
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, HasherError> {
+    ) -> Result<Result<T, JoinError>, Bottleneck> {
         ticket.begin_hashing();
-        let permit = self.0.enter_as(sender, ticket).await.map_err(|TurnedAway| HasherError::Busy)?;
+        let permit = self.0.enter_as(sender, ticket).await.map_err(|TurnedAway| Bottleneck::Hashing)?;
         // The task owns the permit, because it keeps running even if the request is cancelled.
         let task = spawn_blocking(move || {
             let _permit = permit;
             work()
         });
-        task.await.map_err(HasherError::Interrupted)
+        Ok(task.await)
     }
 }
 
@@ -57,8 +51,8 @@ mod tests {
         let mut request = Box::pin(hasher.run(Sender::Node, &valid, move || finished.recv().unwrap()));
         assert!(futures::poll!(request.as_mut()).is_pending());
         drop(request);
-        assert!(matches!(hasher.run(Sender::Node, &expired, || true).await, Err(HasherError::Busy)));
+        assert!(matches!(hasher.run(Sender::Node, &expired, || true).await, Err(Bottleneck::Hashing)));
         finish.send(true).unwrap();
-        assert!(hasher.run(Sender::Node, &valid, || true).await.unwrap());
+        assert!(hasher.run(Sender::Node, &valid, || true).await.unwrap().unwrap());
     }
 }

@@ -97,7 +97,7 @@ impl Connectors {
     ) -> Result<Answer, ConnectorError> {
         let (hash, password) = (hash.clone(), password.clone());
         let verify = move || admin_password::verify(&hash, &password);
-        Ok(Answer::Verdict(self.hasher.run(ticket.sender().signing_in(), ticket, verify).await?))
+        Ok(Answer::Verdict(self.hasher.run(ticket.sender().signing_in(), ticket, verify).await??))
     }
 
     pub(super) async fn verify_foreign(
@@ -123,7 +123,7 @@ impl Connectors {
         ticket: &Ticket,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, ConnectorError> {
-        Ok(self.hasher.run(ticket.sender(), ticket, work).await?)
+        Ok(self.hasher.run(ticket.sender(), ticket, work).await??)
     }
 }
 
