@@ -29,10 +29,10 @@ pub(super) fn push_little_endian(text: &mut String, mut value: u64, count: usize
 
 /// Appends the bytes of `digest`, rearranged as `order` specifies. Every three bytes are encoded as four digits.
 ///
-/// Each element of `order` lists the byte indices of one group, most significant first. A shorter final group is
+/// `order` lists the indices of the bytes, with the most significant of each three first. A shorter final group is
 /// encoded as two or three digits.
-pub(super) fn push_permuted(text: &mut String, digest: &[u8], order: &[&[usize]]) {
-    for row in order {
+pub(super) fn push_permuted(text: &mut String, digest: &[u8], order: &[usize]) {
+    for row in order.chunks(3) {
         let group = row.iter().fold(0_u64, |group, &index| {
             (group << 8) | u64::from(digest.get(index).copied().unwrap_or_default())
         });

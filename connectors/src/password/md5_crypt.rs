@@ -9,7 +9,7 @@ pub(super) const MARKER: &str = "$1$";
 const SALT_MAX: usize = 8;
 const CHECKSUM_LENGTH: usize = 22;
 const ROUNDS: u32 = 1000;
-const DIGEST_ORDER: [&[usize]; 6] = [&[0, 6, 12], &[1, 7, 13], &[2, 8, 14], &[3, 9, 15], &[4, 10, 5], &[11]];
+const DIGEST_ORDER: [usize; 16] = [0, 6, 12, 1, 7, 13, 2, 8, 14, 3, 9, 15, 4, 10, 5, 11];
 
 /// Returns the salt.
 pub(super) fn parse(rest: &str) -> Result<&str, UnusableHash> {
@@ -21,24 +21,16 @@ pub(super) fn hash_with_stored_params(rest: &str, password: &[u8]) -> Result<Str
     let salt = parse(rest)?;
     let mut digest = first_digest(password, salt.as_bytes());
     for round in 0..ROUNDS {
-        let mut hasher = Md5::new();
-        if round % 2 == 1 {
-            hasher.update(password);
-        } else {
-            hasher.update(digest);
-        }
+        let (first, last) =
+            if round % 2 == 1 { (password, digest.as_slice()) } else { (digest.as_slice(), password) };
+        let mut hasher = Md5::new().chain_update(first);
         if round % 3 != 0 {
             hasher.update(salt);
         }
         if round % 7 != 0 {
             hasher.update(password);
         }
-        if round % 2 == 1 {
-            hasher.update(digest);
-        } else {
-            hasher.update(password);
-        }
-        digest = hasher.finalize().into();
+        digest = hasher.chain_update(last).finalize().into();
     }
     let mut text = format!("{MARKER}{salt}$");
     crypt64::push_permuted(&mut text, &digest, &DIGEST_ORDER);

@@ -10,8 +10,7 @@ pub(super) const MARKER: &str = "$sha1$";
 const SALT_MAX: usize = 64;
 const CHECKSUM_LENGTH: usize = 28;
 /// The first byte appears again at the end, to fill the last group.
-const DIGEST_ORDER: [&[usize]; 7] =
-    [&[0, 1, 2], &[3, 4, 5], &[6, 7, 8], &[9, 10, 11], &[12, 13, 14], &[15, 16, 17], &[18, 19, 0]];
+const DIGEST_ORDER: [usize; 21] = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 0];
 
 /// Returns the round count and the salt.
 pub(super) fn parse(rest: &str) -> Result<(u32, &str), UnusableHash> {

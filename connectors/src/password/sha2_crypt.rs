@@ -12,43 +12,15 @@ pub(super) const CHECKSUM_LENGTH_256: usize = 43;
 pub(super) const CHECKSUM_LENGTH_512: usize = 86;
 const ROUNDS_PREFIX: &str = "rounds=";
 
-const DIGEST_ORDER_256: [&[usize]; 11] = [
-    &[0, 10, 20],
-    &[21, 1, 11],
-    &[12, 22, 2],
-    &[3, 13, 23],
-    &[24, 4, 14],
-    &[15, 25, 5],
-    &[6, 16, 26],
-    &[27, 7, 17],
-    &[18, 28, 8],
-    &[9, 19, 29],
-    &[31, 30],
+const DIGEST_ORDER_256: [usize; 32] = [
+    0, 10, 20, 21, 1, 11, 12, 22, 2, 3, 13, 23, 24, 4, 14, 15, 25, 5, 6, 16, 26, 27, 7, 17, 18, 28, 8, 9, 19,
+    29, 31, 30,
 ];
 
-const DIGEST_ORDER_512: [&[usize]; 22] = [
-    &[0, 21, 42],
-    &[22, 43, 1],
-    &[44, 2, 23],
-    &[3, 24, 45],
-    &[25, 46, 4],
-    &[47, 5, 26],
-    &[6, 27, 48],
-    &[28, 49, 7],
-    &[50, 8, 29],
-    &[9, 30, 51],
-    &[31, 52, 10],
-    &[53, 11, 32],
-    &[12, 33, 54],
-    &[34, 55, 13],
-    &[56, 14, 35],
-    &[15, 36, 57],
-    &[37, 58, 16],
-    &[59, 17, 38],
-    &[18, 39, 60],
-    &[40, 61, 19],
-    &[62, 20, 41],
-    &[63],
+const DIGEST_ORDER_512: [usize; 64] = [
+    0, 21, 42, 22, 43, 1, 44, 2, 23, 3, 24, 45, 25, 46, 4, 47, 5, 26, 6, 27, 48, 28, 49, 7, 50, 8, 29, 9, 30,
+    51, 31, 52, 10, 53, 11, 32, 12, 33, 54, 34, 55, 13, 56, 14, 35, 15, 36, 57, 37, 58, 16, 59, 17, 38, 18,
+    39, 60, 40, 61, 19, 62, 20, 41, 63,
 ];
 
 /// Hashes `password` with the rounds and salt from `rest`, the part of a sha256-crypt hash after the marker.
@@ -79,7 +51,7 @@ pub(super) fn parse(rest: &str, checksum_length: usize) -> Result<(Params, &str)
 }
 
 /// Formats the hash, copying everything before the checksum verbatim from the stored hash.
-fn render(marker: &str, rest: &str, digest: &[u8], order: &[&[usize]]) -> String {
+fn render(marker: &str, rest: &str, digest: &[u8], order: &[usize]) -> String {
     let (settings, _) = rest.rsplit_once('$').unwrap_or_default();
     let mut text = format!("{marker}{settings}$");
     crypt64::push_permuted(&mut text, digest, order);
