@@ -22,14 +22,10 @@
 //! size limits and encrypted fields are in `decide`, because they depend on token types and policies.
 
 mod admin_grants;
-mod api_key;
 mod application;
-mod audit_gap;
 mod challenge;
 mod cluster;
-mod config_history;
 mod configuration;
-mod group;
 mod invitation_job;
 pub mod key;
 pub mod key_order;
@@ -39,11 +35,9 @@ mod login_guard;
 mod message;
 mod migration;
 mod node;
-mod notice;
 mod oidc;
 mod ownership;
 mod person;
-mod policy;
 mod proof;
 mod protection;
 mod radius_client;
@@ -63,22 +57,19 @@ use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName, ResolverName, Serial, TransactionId};
 
 pub use admin_grants::{
-    BoundAccount, IssuerV1, NamedRoleV1, RedemptionV1, RoleBindingV1, RoleBindingsV1, SetupTokensV1,
+    ApiKeyV1, BoundAccount, IssuerV1, NamedRoleV1, RedemptionV1, RoleBindingV1, RoleBindingsV1, SetupTokensV1,
 };
-pub use api_key::ApiKeyV1;
 pub use application::{
     ApplicationKeyV1, ApplicationOption, ApplicationV1, ApplicationV2, ApplicationV3, ConnectionV1,
     GroupReplyV1,
 };
-pub use audit_gap::AuditGapV1;
 pub(crate) use challenge::root_transaction_id as transaction_root;
 pub use challenge::{ChallengeAttributeV1, ChallengeV1, IssuedChallengeV1, ReplyV1, RevocationV1};
-pub use cluster::{AuditAnchorV1, ReportFloorsV1, UpgradesV1};
-pub use config_history::{ConfigChangeV1, ConfigHistoryV1};
+pub use cluster::{AuditAnchorV1, AuditGapV1, ReportFloorsV1, UpgradesV1};
 pub use configuration::{
-    AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
+    AdminV1, ClusterSecretV1, ConfigChangeV1, ConfigHistoryV1, GroupV1, Parameter, PolicyV1, RealmV1,
+    ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
-pub use group::GroupV1;
 pub use invitation_job::{
     InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
     RecipientsV1,
@@ -90,17 +81,15 @@ pub use level::{FORMAT_LEVEL, PREVIOUS_LEVEL};
 pub use login_guard::{
     ChallengeOriginV1, ChallengeOriginV2, EntryPoint, PasswordHintV1, PasswordTag, QuotaV1, SignedOutV1,
 };
-pub use message::{Channel, MessageV1, ProviderV1};
+pub use message::{Channel, MessageV1, NoticeV1, ProviderV1, TokenEvent};
 pub use migration::{Fingerprint, LearnedLoginsV1, MigratedItemV1, MigratedTokenV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
-pub use notice::{NoticeV1, TokenEvent};
 pub use oidc::{
     AuthorizationV1, OidcClientV1, OidcOptionsV1, OidcSessionV1, OidcSubjectV1, ProofV1, ProvenFactor,
     RefreshGrantV1, RotationV1, ScopesV1, SigningKeyV1, SubjectHolder,
 };
 pub use ownership::{RequiredFactorV1, TokenIssuer, TokenTrustV1, TrustLevel};
 pub use person::{AbsenceV1, BlockV1, BlocksV1, DepartureV1, Recognition};
-pub use policy::PolicyV1;
 pub use proof::{ProvenSessionV1, SessionProofV1, ShownFactorV1, UserSession};
 pub use protection::{
     FamiliarNetworksV1, LoginNetwork, SourceBlockV1, SourceFailuresV1, UnfamiliarFailuresV1, WatchedSourceV1,

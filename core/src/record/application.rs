@@ -6,7 +6,7 @@ use tessera_proto::{ApplicationKind, FirstFactor};
 
 use serde::{Deserialize, Serialize};
 
-use super::group::GroupV1;
+use super::configuration::GroupV1;
 use super::{OidcClientV1, OidcOptionsV1, Record, TokenType};
 use crate::time::UnixMillis;
 use crate::user::{RadiusClientName, RealmName};

@@ -1,11 +1,12 @@
-//! Configuration records.
+//! Records of the configuration and its history.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
 use crate::secret::Sealed;
-use crate::user::ResolverSpec;
+use crate::time::UnixMillis;
+use crate::user::{ResolverName, ResolverSpec};
 
 /// A realm: an ordered list of resolvers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,4 +84,54 @@ pub struct AdminV1 {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterSecretV1 {
     pub secret: Sealed,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct GroupV1 {
+    pub resolver: ResolverName,
+    /// The stable ID where the directory has one, or else the group's full name.
+    pub id: Box<str>,
+    /// The name when the group was chosen, for display.
+    pub name: Box<str>,
+}
+
+/// A policy's seven columns, as the administrator entered them.
+///
+/// The exception is `forward_server`, whose secrets are stored encrypted. Columns are parsed and defaults applied when
+/// the configuration is loaded.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PolicyV1 {
+    /// The policy is active if this is empty or `true`, ignoring case.
+    pub active: Box<str>,
+    pub scope: Box<str>,
+    pub action: Box<str>,
+    pub realm: Box<str>,
+    pub user: Box<str>,
+    pub client: Box<str>,
+    pub time: Box<str>,
+}
+
+/// The range of retained changes, which are numbered `oldest + 1` to `current`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConfigHistoryV1 {
+    /// The oldest version that can be reconstructed.
+    pub oldest: u64,
+    pub current: u64,
+    /// The total size of the retained changes' details.
+    pub bytes: u64,
+}
+
+/// What one transaction changed in the configuration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConfigChangeV1 {
+    pub at: UnixMillis,
+    /// The name used in the audit log. Empty for a change that Tessera made itself.
+    pub administrator: Box<str>,
+    pub client: Box<str>,
+    pub action: Box<str>,
+    /// The paths of the first few changed items, so that a list needs no decryption.
+    pub first_items: Vec<Box<str>>,
+    pub item_count: u64,
+    /// The old and new items as encrypted JSON, or `None` if they were too large to keep.
+    pub details: Option<Sealed>,
 }

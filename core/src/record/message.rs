@@ -1,11 +1,11 @@
-//! Records for message providers and the outbox.
+//! Records for message providers, the outbox, and the queued notices about token changes.
 
 use serde::{Deserialize, Serialize};
 
 use crate::named_enum;
 use crate::secret::Sealed;
 use crate::time::UnixMillis;
-use crate::user::{ProviderName, Serial, TransactionId};
+use crate::user::{Owner, ProviderName, RealmName, Serial, TransactionId};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderV1 {
@@ -73,4 +73,32 @@ impl Channel {
             Self::Push => "PushProvider",
         }
     }
+}
+
+/// A change that a token's owner is notified of. Variants are stored by position, so only append new ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum TokenEvent {
+    Added,
+    /// The token got a new secret, phone number or address.
+    Replaced,
+    Removed,
+    Disabled,
+    Enabled,
+    PinChanged,
+    Locked,
+    /// The token is locked only for networks from which its owner has not logged in.
+    LockedElsewhere,
+}
+
+/// A notice holds no address, so that the change it reports does not depend on the directory.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NoticeV1 {
+    pub owner: Owner,
+    pub realm: RealmName,
+    pub event: TokenEvent,
+    pub serials: Vec<Serial>,
+    /// The address of the request that made the change. Empty for a background job.
+    pub client: Box<str>,
+    pub is_by_administrator: bool,
+    pub changed_at: UnixMillis,
 }

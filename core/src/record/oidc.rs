@@ -5,7 +5,7 @@ use tessera_proto::SigningAlgorithm;
 
 use serde::{Deserialize, Serialize};
 
-use super::group::GroupV1;
+use super::configuration::GroupV1;
 use super::{SessionV1, TokenType};
 use crate::secret::Sealed;
 use crate::time::UnixMillis;
