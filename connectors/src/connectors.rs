@@ -203,7 +203,7 @@ impl Connectors {
 
     /// Like [`Self::deliver`], but one provider at a time.
     pub fn delivery_attempts<'a>(&'a self, message: &'a OutgoingMessage) -> DeliveryAttempts<'a> {
-        self.messenger.attempts(message)
+        DeliveryAttempts::new(&self.messenger, message)
     }
 
     async fn try_answer(

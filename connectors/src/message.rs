@@ -18,7 +18,6 @@ mod http;
 mod http_client;
 pub(crate) mod last_delivery;
 mod mail;
-mod mail_template;
 mod mime;
 mod oauth;
 mod retry;
@@ -89,7 +88,7 @@ impl Messenger {
         keyring: &Keyring,
     ) -> Result<(), DeliveryError> {
         let deadline = Instant::now() + Duration::from_secs(DELIVERY_TIMEOUT_SECONDS);
-        let (mut attempts, channel) = (self.attempts(message), message.channel.name());
+        let (mut attempts, channel) = (DeliveryAttempts::new(self, message), message.channel.name());
         let mut error = DeliveryError::NoneReachable { channel, last: String::new() };
         while let Some(provider) = attempts.provider() {
             let share = deadline.saturating_duration_since(Instant::now()) / attempts.providers_left().max(1);
@@ -105,10 +104,6 @@ impl Messenger {
             }
         }
         Err(error)
-    }
-
-    pub(crate) fn attempts<'a>(&'a self, message: &'a OutgoingMessage) -> DeliveryAttempts<'a> {
-        DeliveryAttempts::new(self, message)
     }
 
     /// Sends a test message, even if the provider is blocked. Without `content`, only checks the credentials.

@@ -32,7 +32,7 @@ pub struct DeliveryAttempts<'a> {
 }
 
 impl<'a> DeliveryAttempts<'a> {
-    pub(super) fn new(messenger: &'a Messenger, message: &'a OutgoingMessage) -> Self {
+    pub(crate) fn new(messenger: &'a Messenger, message: &'a OutgoingMessage) -> Self {
         let providers = &message.providers;
         // A single provider has no alternative. Failures of SMS providers are always tracked, for the metric.
         let backoff = messenger.backoff.get(&message.channel).filter(|backoff| {

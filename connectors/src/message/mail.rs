@@ -9,8 +9,8 @@ use tessera_core::message::template::{Headers, MailText, MessageValues};
 use tessera_core::secret::SecretText;
 
 use super::mime::{encode_mail, mailbox, new_message_id, plain_mail, sender, with_ascii_domain};
-use super::settings::Settings;
-use super::{Concern, ProviderError, mail_template, recipient_error, refused_error, rejection, smtp};
+use super::settings::{Settings, read_text};
+use super::{Concern, ProviderError, recipient_error, refused_error, rejection, smtp};
 
 /// Sends an e-mail, using the provider's template if it has one and otherwise the text from the policies.
 pub(super) async fn send(
@@ -21,7 +21,7 @@ pub(super) async fn send(
     text: &MailText,
     values: MessageValues<'_>,
 ) -> Result<String, ProviderError> {
-    let Some(template) = mail_template::find(settings, template_dir).await? else {
+    let Some(template) = find_template(settings, template_dir).await? else {
         return send_plain(client, settings, to, text, values).await;
     };
     let from = sender(settings)?;
@@ -49,7 +49,7 @@ pub(super) async fn probe(
     /// Stands for the code, and occurs in no template.
     const MARKER: &str = "\u{fffc}code";
     client.probe(settings).await?;
-    let Some(template) = mail_template::find(settings, template_dir).await? else { return Ok(()) };
+    let Some(template) = find_template(settings, template_dir).await? else { return Ok(()) };
     let values = MessageValues { otp: &MARKER.into(), serial: "", transaction: "" };
     let headers = Headers { from: "", to: "", date: "", id: "", subject: settings.text("EMAIL_SUBJECT") };
     let mail = MailText::default().render(values, &template, &headers);
@@ -94,4 +94,23 @@ pub(super) fn gateway_address(settings: &Settings, phone: &str) -> Result<Mailbo
     let address = settings.required("mailto")?.replace("<phone>", phone).parse();
     let address = address.map_err(|_| rejection(Concern::Unclear, "mailto is not a valid e-mail address"))?;
     Ok(with_ascii_domain(Mailbox::new(None, address)))
+}
+
+/// Loads the provider's template, if any. `file://name` must be inside the template directory, so that an admin who
+/// can edit providers cannot have arbitrary files mailed to them.
+async fn find_template(settings: &Settings, dir: Option<&Path>) -> Result<Option<String>, ProviderError> {
+    let Some(template) = settings.text("TEMPLATE") else { return Ok(None) };
+    let Some(name) = template.strip_prefix("file://") else { return Ok(Some(template.to_owned())) };
+    let refusal = |problem: String| ProviderError::Refused(format!("TEMPLATE {template}: {problem}"));
+    let dir = dir.ok_or_else(|| {
+        refusal("this node has no template directory; set mail_template_dir in [node]".to_owned())
+    })?;
+    let unreadable = |error: std::io::Error| refusal(error.to_string());
+    let root = tokio::fs::canonicalize(dir).await.map_err(unreadable)?;
+    // Resolves symlinks and `..`.
+    let path = tokio::fs::canonicalize(root.join(name.trim_start_matches('/'))).await.map_err(unreadable)?;
+    if !path.starts_with(&root) {
+        return Err(refusal("the file is outside the template directory".to_owned()));
+    }
+    read_text(&path).await.map(Some).map_err(unreadable)
 }

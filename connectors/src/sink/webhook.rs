@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, ClientBuilder, Response, Url};
+use serde_json::Value;
 use tessera_core::audit::event::Event;
 use tessera_core::audit::event::webhook::Payload;
 use tessera_core::record::{SinkFormat, SinkV1};
@@ -11,7 +12,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use zeroize::Zeroizing;
 
-use super::{CONNECT_TIMEOUT, SinkError, splunk};
+use super::{CONNECT_TIMEOUT, SinkError};
 use crate::http::{describe_error, read_body, retry_after};
 
 /// Standard Webhooks recommends 15 to 30 seconds.
@@ -136,12 +137,31 @@ impl Webhook {
         // The connection can be reused only after the body has been read.
         let mut body = Vec::new();
         let _ = read_body(response, &mut body, REPLY_BYTES_MAX).await;
-        let code = if self.is_splunk { splunk::reply_code(&body) } else { None };
+        let code = if self.is_splunk { splunk_code(&body) } else { None };
         match status {
             200..300 if self.is_splunk && code.is_none() => Err(SinkError::NotSplunk),
             200..300 => Ok(()),
             300..400 => Err(SinkError::Redirect(status)),
-            _ => Err(SinkError::Status { status, retry_after, advice: code.and_then(splunk::advice) }),
+            _ => Err(SinkError::Status { status, retry_after, advice: code.and_then(splunk_advice) }),
         }
     }
+}
+
+/// Returns the Splunk collector's own status code, or `None` if the reply is from something else.
+pub(super) fn splunk_code(body: &[u8]) -> Option<u64> {
+    serde_json::from_slice::<Value>(body).ok()?.get("code")?.as_u64()
+}
+
+/// Explains the codes that an operator can act on.
+const fn splunk_advice(code: u64) -> Option<&'static str> {
+    Some(match code {
+        1 => "the Splunk token is disabled",
+        2 | 3 => "set the Authorization header to 'Splunk', a space and the token",
+        4 => "Splunk does not know the token",
+        7 => "check the default index of the Splunk token",
+        9 => "Splunk is busy",
+        10 | 11 => "turn off indexer acknowledgment for the Splunk token",
+        404 => "use the path /services/collector/event",
+        _ => return None,
+    })
 }
