@@ -20,4 +20,3 @@ pub mod setup;
 pub mod sign_in;
 pub mod sign_out;
 pub mod signing_keys;
-pub mod userinfo;

@@ -3,4 +3,3 @@
 pub mod login_stats;
 pub mod recorded_counts;
 pub mod token_counts;
-pub mod token_types;

@@ -2,7 +2,7 @@
 
 use http::header::WWW_AUTHENTICATE;
 use http::{HeaderValue, StatusCode};
-use tessera_core::decide::oidc::userinfo::GetUserInfo;
+use tessera_core::decide::oidc::claims::GetUserInfo;
 
 use super::protocol::{OauthError, authorization};
 use crate::prelude::*;

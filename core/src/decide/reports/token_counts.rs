@@ -1,9 +1,12 @@
-//! Counts tokens and their owners by state and realm.
+//! Counts tokens and their owners by state, type and realm.
 
 use crate::policy::NO_REALM;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::record::{IndexKey, OwnerHead, TokenHead};
+use crate::context::{Context, Request};
+use crate::decide::rights::granted_realms;
+use crate::decision::Stop;
+use crate::record::{IndexKey, OwnerHead, TokenHead, TokenType};
 use crate::state::{StateRead, stored_tokens};
 use crate::user::{Owner, RealmName};
 
@@ -130,6 +133,29 @@ pub(crate) fn for_each_token_in_realm(state: &dyn StateRead, realm: &RealmName, 
     }
     for (serial, token) in stored_tokens(state, state.index(&IndexKey::TokensInRealm(realm.clone())).1) {
         visit(serial.as_str(), &TokenHead::from(&*token));
+    }
+}
+
+/// Counts the tokens that the administrator may list.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CountTokenTypes;
+
+impl Request for CountTokenTypes {
+    type Reply = BTreeMap<TokenType, u64>;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let granted = granted_realms(cx, &[])?;
+        let mut counts = BTreeMap::new();
+        if !granted.is_empty() {
+            cx.view.untracked_state().for_each_token(|_, token| {
+                if granted.covers_token_head(token) {
+                    *counts.entry(token.token_type).or_default() += 1;
+                }
+            });
+        }
+        Ok(counts)
     }
 }
 

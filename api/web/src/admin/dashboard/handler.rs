@@ -12,7 +12,7 @@ use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_api_ops::login_stats::LoginStats;
 use tessera_api_ops::user_status;
 use tessera_core::decide::reports::login_stats;
-use tessera_core::decide::reports::token_types::CountTokenTypes;
+use tessera_core::decide::reports::token_counts::CountTokenTypes;
 use tessera_core::decide::system::applications::CheckApplications;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::settings::SetConfig;

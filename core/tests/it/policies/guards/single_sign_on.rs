@@ -2,12 +2,12 @@
 
 use tessera_core::audit::reason::FailureReason as Reason;
 use tessera_core::decide::oidc::authorize::Authorize;
+use tessera_core::decide::oidc::claims::GetUserInfo;
 use tessera_core::decide::oidc::issue::{IssuedTokens, TokenClient};
 use tessera_core::decide::oidc::redeem::RedeemCode;
 use tessera_core::decide::oidc::refresh::Refresh;
 use tessera_core::decide::oidc::request::{BrowserRequest, Exit, Params};
 use tessera_core::decide::oidc::sign_in::{InSignIn, OidcSignIn, Progress};
-use tessera_core::decide::oidc::userinfo::GetUserInfo;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decision::facts::{Answer, Question, RemoteReply};
 use tessera_core::record::{
