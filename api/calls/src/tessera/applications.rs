@@ -12,11 +12,10 @@ use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::Request;
-use tessera_core::decide::oidc::signing_keys::{KeySchedule, ListSigningKeys, RotateSigningKeys};
+use tessera_core::decide::oidc::signing_keys::{ListSigningKeys, RotateSigningKeys};
 use tessera_core::decide::system::applications::{
     ApplicationWarning, CheckApplications, ListApplications, to_reply,
 };
-use tessera_core::time::UnixMillis;
 use tessera_node::audit::CheckedAuditRow;
 use tessera_node::id_tokens::generate_keys;
 use tessera_proto as proto;
@@ -141,7 +140,7 @@ pub(crate) async fn list_signing_keys(
     call: Call,
     _: proto::ListSigningKeys,
 ) -> Result<Vec<proto::SigningKey>, Failure> {
-    call.run(ListSigningKeys).await.map(key_schedules)
+    call.run(ListSigningKeys).await
 }
 
 pub(crate) async fn rotate_signing_keys(
@@ -149,18 +148,7 @@ pub(crate) async fn rotate_signing_keys(
     request: proto::RotateSigningKeys,
 ) -> Result<Vec<proto::SigningKey>, Failure> {
     let new_keys = generate_keys().await?;
-    call.run(RotateSigningKeys { new_keys, is_immediate: request.now }).await.map(key_schedules)
-}
-
-fn key_schedules(keys: Vec<KeySchedule>) -> Vec<proto::SigningKey> {
-    let view = |key: KeySchedule| proto::SigningKey {
-        id: key.id.into(),
-        algorithm: key.algorithm.name().to_owned(),
-        state: key.phase.name().to_owned(),
-        signs_from: key.signs_from.seconds(),
-        published_until: key.published_until.map(UnixMillis::seconds),
-    };
-    keys.into_iter().map(view).collect()
+    call.run(RotateSigningKeys { new_keys, is_immediate: request.now }).await
 }
 
 pub(crate) async fn list_radius_clients(

@@ -6,6 +6,7 @@ mod tests;
 use std::sync::Arc;
 
 pub use tessera_proto::ListSigningKeys;
+use tessera_proto::SigningKey;
 use zeroize::Zeroizing;
 
 use crate::context::{Context, Request};
@@ -37,16 +38,6 @@ named_enum! {
         Active = "active",
         Retired = "retired",
     }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KeySchedule {
-    pub id: Box<str>,
-    pub algorithm: SigningAlgorithm,
-    pub phase: KeyPhase,
-    pub signs_from: UnixMillis,
-    /// `None` until the key has a successor.
-    pub published_until: Option<UnixMillis>,
 }
 
 impl SigningKeys {
@@ -86,32 +77,38 @@ impl SigningKeys {
     }
 
     fn is_expired(&self, key: &SigningKeyV1, now: UnixMillis) -> bool {
-        self.schedule(key, now).published_until.is_some_and(|end| end <= now)
+        self.published_until(key).is_some_and(|end| end <= now)
     }
 
-    fn schedule(&self, key: &SigningKeyV1, now: UnixMillis) -> KeySchedule {
+    /// Returns `None` until the key has a successor.
+    fn retires_at(&self, key: &SigningKeyV1) -> Option<UnixMillis> {
         let newer = self.0.iter().rev().take_while(|other| other.id != key.id);
-        let retires_at =
-            newer.filter(|other| other.algorithm == key.algorithm).map(|other| other.signs_from).min();
-        let phase = if self.active(key.algorithm, now) == Some(key) {
+        newer.filter(|other| other.algorithm == key.algorithm).map(|other| other.signs_from).min()
+    }
+
+    fn published_until(&self, key: &SigningKeyV1) -> Option<UnixMillis> {
+        self.retires_at(key).map(|at| at.plus_seconds(RETENTION_SECONDS))
+    }
+
+    fn phase(&self, key: &SigningKeyV1, now: UnixMillis) -> KeyPhase {
+        if self.active(key.algorithm, now) == Some(key) {
             KeyPhase::Active
-        } else if retires_at.is_some_and(|at| at <= now) {
+        } else if self.retires_at(key).is_some_and(|at| at <= now) {
             KeyPhase::Retired
         } else {
             KeyPhase::Pending
-        };
-        let published_until = retires_at.map(|at| at.plus_seconds(RETENTION_SECONDS));
-        KeySchedule {
-            id: key.id.clone(),
-            algorithm: key.algorithm,
-            phase,
-            signs_from: key.signs_from,
-            published_until,
         }
     }
 
-    fn schedules(&self, now: UnixMillis) -> Vec<KeySchedule> {
-        self.0.iter().map(|key| self.schedule(key, now)).collect()
+    fn to_reply(&self, now: UnixMillis) -> Vec<SigningKey> {
+        let describe = |key: &SigningKeyV1| SigningKey {
+            id: key.id.to_string(),
+            algorithm: key.algorithm.name().to_owned(),
+            state: self.phase(key, now).name().to_owned(),
+            signs_from: key.signs_from.seconds(),
+            published_until: self.published_until(key).map(UnixMillis::seconds),
+        };
+        self.0.iter().map(describe).collect()
     }
 
     /// Stores the `added` keys after those that are kept.
@@ -180,29 +177,29 @@ pub struct RotateSigningKeys {
 }
 
 impl Request for RotateSigningKeys {
-    type Reply = Vec<KeySchedule>;
+    type Reply = Vec<SigningKey>;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<KeySchedule>, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<SigningKey>, Stop> {
         require_all_rights(cx, "rotate the signing keys")?;
         let (keys, now) = (SigningKeys::read(cx), cx.facts.now);
-        let before = keys.schedules(now);
+
         // This makes the call safe to repeat, and bounds the number of keys.
-        if !self.is_immediate && before.last().is_some_and(|key| key.phase == KeyPhase::Pending) {
+        if !self.is_immediate && keys.0.last().is_some_and(|key| keys.phase(key, now) == KeyPhase::Pending) {
             cx.note("new keys are already pending");
             cx.audit.success = true;
-            return Ok(before);
+            return Ok(keys.to_reply(now));
         }
-        Ok(keys.update(cx, |_| !self.is_immediate, &self.new_keys)?.schedules(now))
+        Ok(keys.update(cx, |_| !self.is_immediate, &self.new_keys)?.to_reply(now))
     }
 }
 
 impl Request for ListSigningKeys {
-    type Reply = Vec<KeySchedule>;
+    type Reply = Vec<SigningKey>;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<KeySchedule>, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<SigningKey>, Stop> {
         cx.audit.success = true;
-        Ok(SigningKeys::read(cx).schedules(cx.facts.now))
+        Ok(SigningKeys::read(cx).to_reply(cx.facts.now))
     }
 }

@@ -16,7 +16,7 @@ fn phases(state: &TestState) -> Vec<(u8, KeyPhase)> {
     let keys = SigningKeys::of(state);
     let [rsa, ecdsa] = SigningAlgorithm::ALL.map(|algorithm| {
         let matching = keys.all().iter().filter(|key| key.algorithm == algorithm);
-        matching.map(|key| (key.public_key[0], keys.schedule(key, state.now).phase)).collect::<Vec<_>>()
+        matching.map(|key| (key.public_key[0], keys.phase(key, state.now))).collect::<Vec<_>>()
     });
     assert_eq!(rsa, ecdsa);
     rsa
