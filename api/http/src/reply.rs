@@ -29,6 +29,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
 use tessera_core::decision::ErrorKind;
 use tessera_core::time::UnixMillis;
+use tokio::sync::mpsc::Receiver;
 
 pub use self::api_error::{ApiError, GENERIC_ERROR_CODE};
 pub use self::chunked::{BatchSender, ChunkSender, LineSender, batches};
@@ -123,6 +124,23 @@ impl Reply {
 
     fn streamed(content_type: HeaderValue, body: Body) -> Self {
         Self { stream: Some(body), ..Self::new(content_type, Bytes::new()) }
+    }
+
+    /// Creates a reply whose body is sent in chunks.
+    pub fn chunked(content_type: HeaderValue) -> (ChunkSender, Self) {
+        let (sender, body) = chunked::body_channel();
+        (sender, Self::streamed(content_type, body))
+    }
+
+    /// Streams the chunks that arrive, until an error or until their sender is dropped.
+    pub fn from_receiver(content_type: HeaderValue, chunks: Receiver<io::Result<Vec<u8>>>) -> Self {
+        Self::streamed(content_type, chunked::body_from_receiver(chunks))
+    }
+
+    /// Creates a reply that ends when its sender is dropped.
+    pub fn lines() -> (LineSender, Self) {
+        let (sender, body) = chunked::line_channel();
+        (sender, Self::streamed(HeaderValue::from_static("application/x-ndjson"), body))
     }
 
     /// Creates a reply from a writer function. A long body is streamed from a blocking thread.

@@ -9,7 +9,6 @@ use std::time::Duration;
 use axum::body::Body;
 use bytes::Bytes;
 use futures::stream::{StreamExt as _, poll_fn};
-use http::HeaderValue;
 use serde::Serialize;
 use tessera_node::telemetry::request_span;
 use tokio::sync::mpsc::{Receiver, Sender, UnboundedSender, channel, unbounded_channel};
@@ -17,7 +16,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 use tracing::Instrument as _;
 
-use super::{Reply, json};
+use super::json;
 
 const QUEUED_CHUNKS_MAX: usize = 2;
 /// The reply is aborted if the client reads nothing for this long.
@@ -32,21 +31,13 @@ pub struct ChunkSender {
     is_complete: Arc<AtomicBool>,
 }
 
-impl Reply {
-    /// Creates a reply whose body is sent in chunks.
-    pub fn chunked(content_type: HeaderValue) -> (ChunkSender, Self) {
-        let (sender, body) = body_channel();
-        (sender, Self::streamed(content_type, body))
-    }
-
-    /// Streams the chunks that arrive, until an error or until their sender is dropped.
-    pub fn from_receiver(content_type: HeaderValue, mut chunks: Receiver<io::Result<Vec<u8>>>) -> Self {
-        Self::streamed(content_type, Body::from_stream(poll_fn(move |cx| chunks.poll_recv(cx))))
-    }
+/// The body holds the chunks that arrive, until an error or until their sender is dropped.
+pub(super) fn body_from_receiver(mut chunks: Receiver<io::Result<Vec<u8>>>) -> Body {
+    Body::from_stream(poll_fn(move |cx| chunks.poll_recv(cx)))
 }
 
 /// The body ends with an error unless the sender calls `finish`, so a truncated reply never looks complete.
-fn body_channel() -> (ChunkSender, Body) {
+pub(super) fn body_channel() -> (ChunkSender, Body) {
     let (chunks, mut receiver) = channel(QUEUED_CHUNKS_MAX);
     let is_complete = Arc::new(AtomicBool::new(false));
     let sender = ChunkSender { chunks, is_complete: Arc::clone(&is_complete) };
@@ -183,13 +174,10 @@ impl<T> Iterator for Batches<T> {
 #[derive(Debug)]
 pub struct LineSender(UnboundedSender<Bytes>);
 
-impl Reply {
-    /// Creates a reply that ends when its sender is dropped.
-    pub fn lines() -> (LineSender, Self) {
-        let (sender, mut lines) = unbounded_channel();
-        let body = Body::from_stream(poll_fn(move |cx| lines.poll_recv(cx)).map(io::Result::Ok));
-        (LineSender(sender), Self::streamed(HeaderValue::from_static("application/x-ndjson"), body))
-    }
+/// The body ends when its sender is dropped.
+pub(super) fn line_channel() -> (LineSender, Body) {
+    let (sender, mut lines) = unbounded_channel();
+    (LineSender(sender), Body::from_stream(poll_fn(move |cx| lines.poll_recv(cx)).map(io::Result::Ok)))
 }
 
 impl LineSender {
