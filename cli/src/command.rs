@@ -39,6 +39,7 @@ mod login;
 mod migrate;
 mod monitor;
 mod policy;
+mod prelude;
 mod prompt;
 mod protection;
 mod provider;

@@ -28,6 +28,7 @@ pub(crate) mod password;
 pub mod person;
 pub mod pin;
 pub(crate) mod policy_lookup;
+mod prelude;
 pub mod protection;
 pub mod rejected_request;
 pub mod reports;

@@ -25,6 +25,7 @@ pub mod init;
 mod motp;
 pub mod ocra2;
 pub(crate) mod phone;
+mod prelude;
 mod profile;
 pub(crate) mod push;
 pub(crate) mod pw;

@@ -4,10 +4,7 @@ mod palette;
 
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, HeaderValue};
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome};
+use tessera_api_http::reply::ReplyOutcome;
 use tessera_core::configuration::Configuration;
 use tessera_core::settings::branding::accent::Colour;
 use tessera_core::settings::branding::logo::Logo;
@@ -15,6 +12,7 @@ use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY};
 use tessera_core::text::percent::url_encode;
 
 use crate::assets::{STYLES, cache_control};
+use crate::prelude::*;
 
 /// An SVG file can contain scripts, which must not run if the logo is opened as a page.
 const LOGO_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; sandbox";

@@ -2,19 +2,16 @@
 
 use http::StatusCode;
 use http::header::RETRY_AFTER;
-use maud::html;
 use tessera_api_http::error::{self, GENERIC_ERROR_CODE};
 use tessera_api_http::page_request::{Area, ErrorPages, PageRequest, SignedInAdmin};
-use tessera_api_http::reply::{Reply, ReplyOutcome, web_page};
+use tessera_api_http::reply::{ReplyOutcome, web_page};
 use tessera_core::configuration::Configuration;
-use tessera_core::decision::Refusal;
 use tessera_core::settings::branding::NAME_KEY;
-use tessera_texts::{Label, msg};
 
 use crate::admin::context::AdminContext;
 use crate::brand::Brand;
-use crate::components::{Note, Tone, button};
 use crate::layout::document;
+use crate::prelude::*;
 
 pub const ERROR_PAGES: ErrorPages =
     ErrorPages { render_refusal: refusal_page, render_failure: server_error_page };

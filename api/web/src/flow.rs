@@ -1,11 +1,8 @@
 //! Where a sign-in leads, which decides the addresses of its pages and the session in which their actions run.
 
-use maud::{Html, html};
 use serde_json::Value;
 use tessera_api_http::auth::jwt::Claims;
 use tessera_api_http::auth::session::ScopedToken;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::{Area, local_redirect};
 use tessera_api_http::path_prefixes::SETUP_PREFIX;
 use tessera_core::decide::admin_sign_in::InAdminSignIn;
@@ -13,9 +10,8 @@ use tessera_core::decide::oidc::request::{BrowserRequest, IdTokenHint, Params};
 use tessera_core::decide::oidc::setup::InSetup;
 use tessera_core::decide::oidc::sign_in::{InSignIn, Progress};
 use tessera_core::decide::selfservice::session::SelfServiceAction;
-use tessera_core::decision::Refusal;
 
-use crate::components::hidden_input;
+use crate::prelude::*;
 
 /// The names of sign-ins in the audit log.
 pub(crate) const ADMIN_AUDIT_ACTION: &str = "admin/login";

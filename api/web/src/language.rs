@@ -1,12 +1,9 @@
 //! The choice of language, which all parts of the UI share.
 
 use http::header::{HeaderValue, SET_COOKIE};
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::LANGUAGE_COOKIE;
-use tessera_api_http::reply::{Reply, see_other};
-use tessera_texts::Language;
+
+use crate::prelude::*;
 
 /// Renders a button for each language but the `current` one.
 pub(crate) fn other_languages(current: Language, class: &str) -> Html {

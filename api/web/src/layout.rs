@@ -1,11 +1,10 @@
 //! The document around every page, and the sections of the admin UI.
 
-use maud::{DOCTYPE, Html, html};
-use tessera_texts::{Language, msg, say};
+use maud::DOCTYPE;
 
 use crate::assets::{SCRIPTS, STYLES};
 use crate::brand::Brand;
-use crate::components::{Icon, StatusStyle, Tone};
+use crate::prelude::*;
 
 /// A section in the admin UI's navigation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -21,6 +21,7 @@ mod flow;
 mod language;
 mod layout;
 mod oidc;
+mod prelude;
 mod routes;
 mod selfservice;
 mod sign_in;

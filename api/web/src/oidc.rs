@@ -1,11 +1,10 @@
 //! What OpenID Connect adds to the sign-in: what it says of the application, its dead ends, and the sign-out.
 
-use maud::{Html, html};
 use tessera_core::decide::oidc::authorize::SignInPage;
 use tessera_core::decide::selfservice::account::Account;
-use tessera_texts::{msg, say};
 
 use crate::components::token::type_label;
+use crate::prelude::*;
 use crate::selfservice::layout::{HOME, PortalPage, Viewer, helpdesk, invitation_note};
 
 pub(crate) struct SignInView<'a> {

@@ -1,14 +1,12 @@
 //! The one sign-out, which ends the portal, single sign-on and the admin UI together.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::Area;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::oidc::request::Exit;
 use tessera_core::decide::oidc::sign_out::{OidcSignOut, SignOutStep};
 
 use crate::flow::{oidc_url, read_request};
 use crate::oidc;
+use crate::prelude::*;
 use crate::selfservice::application_exit::leave;
 use crate::selfservice::context::public_page;
 use crate::selfservice::layout::Viewer;

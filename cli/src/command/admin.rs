@@ -4,16 +4,13 @@
 mod recover;
 mod role;
 
-use clap::{Args, Subcommand};
-use serde_json::json;
 use tessera_client::{
-    AddAdmin, Client, CreateApiKey, ListAdmins, ListApiKeys, RemoveAdmin, RevokeApiKey, Secret,
-    SetAdminPassword,
+    AddAdmin, CreateApiKey, ListAdmins, ListApiKeys, RemoveAdmin, RevokeApiKey, SetAdminPassword,
 };
 use tessera_core::time::UnixMillis;
 
 use super::prompt;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Admin {

@@ -3,21 +3,17 @@
 mod change;
 mod show;
 
-use std::time::Duration;
-
-use clap::{Args, Subcommand};
-use serde_json::json;
 use tessera_client::{
-    AddApplicationKey, Client, ClientError, ListRadiusClients, ListSigningKeys, RadiusTrial,
-    RevokeApplicationKey, RotateSigningKeys, Secret, SigningKey, TestApplication, TestLogin,
+    AddApplicationKey, ListRadiusClients, ListSigningKeys, RadiusTrial, RevokeApplicationKey,
+    RotateSigningKeys, SigningKey, TestApplication, TestLogin,
 };
 use tessera_core::record::{ApplicationKind, FirstFactor};
 
 use self::show::format_time;
 use super::{radius, side_request};
+use crate::command::prelude::*;
 use crate::command::prompt::Confirmation;
 use crate::command::radius::read_shared_secret;
-use crate::output::{self, Format};
 
 /// Together, these make the 30 seconds that a login without a password waits by default.
 const PUSH_POLLS: u32 = 15;

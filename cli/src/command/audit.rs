@@ -7,16 +7,15 @@ mod stopped_node;
 mod verify_export;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
-use clap::{Args, Subcommand};
 use serde::Serialize;
-use tessera_client::{AuditGap, Client, GetAuditKey, GetAuditStatus, HistoryCheck};
+use tessera_client::{AuditGap, GetAuditKey, GetAuditStatus, HistoryCheck};
 
 pub(super) use self::search::note_if_unavailable;
 use super::connection::{AdminClient, Connection};
+use crate::command::prelude::*;
 use crate::exit::CheckIncomplete;
-use crate::output::{self, DIGEST_CHARS, Format};
+use crate::output::DIGEST_CHARS;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Audit {

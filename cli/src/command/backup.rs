@@ -6,12 +6,7 @@ mod retention;
 mod summary;
 mod units;
 
-use std::path::{Path, PathBuf};
-
-use anyhow::Context as _;
-use clap::{Args, Subcommand};
-use serde_json::json;
-use tessera_client::{ConfirmBackup, Secret};
+use tessera_client::ConfirmBackup;
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::user_input::trim_secret_line;
@@ -29,8 +24,7 @@ use super::key_wrap::WrapOptions;
 use super::prompt;
 use super::server::restrict_umask;
 use super::timestamp::{self, now};
-use crate::exit::usage;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 const PASSPHRASE_BYTES_MAX: u64 = 4096;
 

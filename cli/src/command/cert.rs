@@ -1,15 +1,9 @@
 //! `tessera cert`: generate the cluster CA and node certificates.
 
-use std::path::{Path, PathBuf};
-
-use anyhow::Context as _;
-use clap::{Args, Subcommand};
-use serde_json::json;
 use tessera_node::certificates;
 use tessera_node::keys::secret_file;
 
-use crate::exit::usage;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 const PEM_BYTES_MAX: u64 = 256 * 1024;
 

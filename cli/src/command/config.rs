@@ -5,15 +5,13 @@ mod file;
 mod history;
 
 use anyhow::ensure;
-use clap::{Args, Subcommand};
-use serde_json::{Value, json};
-use tessera_client::{Client, GetConfigHistory};
+use tessera_client::GetConfigHistory;
 use tessera_core::decide::system::settings::is_known_key;
 use tessera_core::settings::branding::LOGO_KEY;
 use tessera_core::settings::{find, nearest_key, stored_key};
 
+use crate::command::prelude::*;
 use crate::command::side_request::or_warn;
-use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Config {

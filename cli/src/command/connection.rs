@@ -3,17 +3,13 @@
 #[cfg(feature = "server")]
 mod local_node;
 
-use std::path::PathBuf;
-use std::time::Duration;
-
-use clap::Args;
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use tessera_client::{Client, ClientBuilder, ClientError, Secret, Session};
+use tessera_client::{ClientBuilder, Session};
 
 use super::prompt;
 use super::session_file::{self, SavedSession, Sessions};
-use crate::exit::{NotLoggedIn, UsageError, usage};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
+use crate::exit::{NotLoggedIn, UsageError};
 
 /// Options of every command that talks to a server.
 #[derive(Args, Clone, Debug)]

@@ -10,13 +10,8 @@ mod demo_directory;
 mod demo_intranet;
 mod process;
 
-use std::path::PathBuf;
-use std::time::Duration;
-
-use anyhow::Context as _;
-use clap::{Args, Subcommand};
 use rustix::process::{Pid, Signal, kill_process};
-use tessera_client::{Client, ClientError, Method};
+use tessera_client::Method;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
@@ -24,7 +19,7 @@ use tokio::time::{Instant, sleep, timeout};
 use self::data_dir::{ADMIN, DEFAULT_PATH, DevDir, Options};
 use self::process::Children;
 use super::connection;
-use crate::output;
+use crate::command::prelude::*;
 
 /// How long the cluster may take to become ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);

@@ -1,10 +1,9 @@
 //! `tessera doctor`: report problems in the configuration and the cluster, each with a fix.
 
-use clap::Args;
 use tessera_client::{Finding, RunDoctor};
 
 use super::connection::Connection;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Args, Debug)]
 #[command(

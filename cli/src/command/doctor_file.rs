@@ -4,15 +4,14 @@
 //! ready. Anyone with access to the data directory already controls the node, so setup does not need an administrator
 //! password.
 
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use anyhow::Context as _;
 use tessera_client::DoctorReport;
 use tessera_node::Node;
 use tessera_node::keys::secret_file;
 use tokio::time::sleep;
 
+use crate::command::prelude::*;
 use crate::exit;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

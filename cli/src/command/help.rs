@@ -1,9 +1,8 @@
 //! `tessera manual`, which makes manual pages from the text of `--help`, and the shared options that a command's help hides.
 
-use std::path::PathBuf;
+use clap::Command;
 
-use anyhow::Context as _;
-use clap::{Args, Command};
+use crate::command::prelude::*;
 
 /// Commands that do not connect to a server, including their subcommands.
 const OFFLINE_COMMANDS: [&str; 4] = ["server", "dev", "completion", "manual"];

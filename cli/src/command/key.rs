@@ -3,16 +3,13 @@
 #[cfg(feature = "server")]
 mod file;
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use anyhow::Context as _;
-use clap::{Args, Subcommand};
-use serde_json::json;
-use tessera_client::{Client, ClientError, GetKeyStatus, KeyState, KeyStatus, RotateKey};
+use tessera_client::{GetKeyStatus, KeyState, KeyStatus, RotateKey};
 
 use super::connection::Connection;
+use crate::command::prelude::*;
 use crate::exit::is_transient;
-use crate::output::{self, Format};
 
 /// Interval between status requests.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

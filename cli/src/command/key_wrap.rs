@@ -1,12 +1,10 @@
 //! Finds the `[key_wrap]` settings for commands that read or write a wrapped key file.
 
-use std::path::{Path, PathBuf};
-
-use anyhow::Context as _;
-use clap::Args;
 use tessera_node::config::KeyWrapSource;
 use tessera_node::keys::StoredKeys;
 use tessera_node::keys::key_wrap::KeyWrap;
+
+use crate::command::prelude::*;
 
 const DEFAULT_CONFIG: &str = "/etc/tessera/node.toml";
 

@@ -1,12 +1,9 @@
 //! `tessera leavers`: the job that retires orphaned and unused tokens.
 
-use std::time::Duration;
+use tessera_client::{GetLeaversStatus, LeaversStatus, PlanLeavers, RunLeavers, SkippedResolver};
 
-use clap::Subcommand;
-use tessera_client::{Client, GetLeaversStatus, LeaversStatus, PlanLeavers, RunLeavers, SkippedResolver};
-
+use crate::command::prelude::*;
 use crate::command::timestamp::format_seconds;
-use crate::output::{self, Format};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const POLLS_MAX: usize = 900;

@@ -1,17 +1,9 @@
 //! `tessera login` and `tessera logout`.
 
-use std::time::Duration;
-
-use anyhow::Context as _;
-use clap::Args;
-use serde_json::{Value, json};
-use tessera_client::{Client, ClientError, Secret};
-
 use super::connection::{Connection, log_in};
 use super::prompt;
 use super::session_file::{self, SavedSession};
-use crate::exit::usage;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 /// Timeout for fetching the node URLs. The login succeeds even if this request fails.
 const NODES_TIMEOUT: Duration = Duration::from_secs(2);

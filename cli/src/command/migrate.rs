@@ -14,12 +14,10 @@ mod source;
 mod summary;
 mod transfer;
 
-use clap::Subcommand;
-use tessera_client::Client;
 use tessera_client::migration::GetMigrationStatus;
 
 use super::connection::{Connection, block_on};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Migrate {

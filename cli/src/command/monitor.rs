@@ -1,10 +1,9 @@
 //! `tessera monitor`: login, token, user and configuration counts.
 
-use clap::{Args, Subcommand};
-use serde_json::Value;
-use tessera_client::{Client, Method};
+use tessera_client::Method;
 
-use crate::output::{self, Format, to_plain_text};
+use crate::command::prelude::*;
+use crate::output::to_plain_text;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Monitor {

@@ -2,13 +2,8 @@
 
 mod lockout_warning;
 
-use std::path::PathBuf;
-
-use anyhow::Context as _;
-use clap::{Args, Subcommand};
-use serde_json::json;
 use tessera_client::{
-    Client, DraftChange, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
+    DraftChange, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
 };
 use tessera_core::import::FILE_BYTES_MAX;
 use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
@@ -16,8 +11,7 @@ use tessera_core::text::charset::decode_text;
 
 use super::suggested_values::SuggestedValues;
 use super::{realm, side_request, what_changed};
-use crate::exit::usage;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 use crate::{impact, input};
 
 #[derive(Debug, Subcommand)]

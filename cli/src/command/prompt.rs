@@ -1,17 +1,13 @@
 //! Interactive prompts: questions, confirmations and hidden input.
 
 use std::io::{IsTerminal as _, stdin};
-use std::path::Path;
 
-use anyhow::Context as _;
-use clap::Args;
-use tessera_client::Secret;
 use tessera_core::configuration::fields::{Field, FieldType};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::user_input::trim_secret_line;
 
-use crate::exit::usage;
-use crate::{input, output, terminal};
+use crate::command::prelude::*;
+use crate::{input, terminal};
 
 /// Returns true if standard input and standard error are both terminals.
 pub(super) fn is_interactive() -> bool {

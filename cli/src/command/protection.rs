@@ -1,12 +1,10 @@
 //! `tessera protection`: list and unblock the sources of password spraying.
 
 use anyhow::ensure;
-use clap::Subcommand;
-use serde_json::json;
-use tessera_client::{BlockedSources, Client, ListBlockedSources, UnblockSource};
+use tessera_client::{BlockedSources, ListBlockedSources, UnblockSource};
 
 use super::timestamp::format_seconds;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Protection {

@@ -2,14 +2,11 @@
 
 mod add;
 
-use clap::{Args, Subcommand};
-use serde_json::{Value, json};
-use tessera_client::{Client, Provider as ProviderEntry, ProviderType};
+use tessera_client::{Provider as ProviderEntry, ProviderType};
 
 use super::prompt::Confirmation;
 use super::what_changed;
-use crate::exit::usage;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 /// The configuration items that name the default providers.
 const DEFAULTS: &str = "settings.Provider.Default.*";

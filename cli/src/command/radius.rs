@@ -1,16 +1,14 @@
 //! `tessera radius`: manage and test RADIUS clients.
 
-use clap::{Args, Subcommand};
-use serde_json::json;
 use tessera_client::{
-    Client, ClientError, ListApplications, ListRadiusClients, RadiusClients, RadiusTrial, RemoveRadiusClient,
-    Secret, SetRadiusClient, TestLogin, TestRadiusClient,
+    ListApplications, ListRadiusClients, RadiusClients, RadiusTrial, RemoveRadiusClient, SetRadiusClient,
+    TestLogin, TestRadiusClient,
 };
 use tessera_core::user::user_input::trim_secret_line;
 
 use super::prompt::{self, Confirmation};
 use super::what_changed;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Radius {

@@ -1,18 +1,12 @@
 //! `tessera realm`: realms and the default realm.
 
-use anyhow::Context as _;
-use clap::{Args, Subcommand};
-use serde_json::json;
-use tessera_client::{
-    Client, ClientError, DraftChange, ErrorKind, ShowRequest, TokenRow, passwd_resolver_spec,
-};
+use tessera_client::{DraftChange, ErrorKind, ShowRequest, TokenRow, passwd_resolver_spec};
 
 use super::prompt::Confirmation;
 use super::resolver::format_resolvers;
 use super::{side_request, token_search, what_changed};
-use crate::exit::usage;
+use crate::command::prelude::*;
 use crate::impact;
-use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Realm {

@@ -1,13 +1,11 @@
 //! `tessera report`: token counts over time.
 
-use clap::{Args, Subcommand};
-use serde_json::Value;
-use tessera_client::{Client, Method};
+use tessera_client::Method;
 
 use super::connection::Connection;
 use super::prompt::Confirmation;
 use super::timestamp::{Timestamp, format_for_output, format_to_the_minute};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 #[command(after_help = "Counts are recorded only if a policy in the `reporting` scope enables them:\n  \

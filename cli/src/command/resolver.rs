@@ -2,15 +2,13 @@
 
 mod add;
 
-use clap::{Args, Subcommand};
-use serde_json::{Value, json};
-use tessera_client::{Client, Method, ReplaceResolver, ResolverCheck, ResolverReplacement, ResolverReport};
+use tessera_client::{Method, ReplaceResolver, ResolverCheck, ResolverReplacement, ResolverReport};
 use tessera_core::resolver::failure::FailureCause;
 
 use super::prompt::Confirmation;
 use super::test_first::TestFirst;
 use super::{side_request, what_changed};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Resolver {

@@ -1,10 +1,9 @@
 //! `tessera self-enrollment`: let users enroll their first token in the portal.
 
-use clap::Subcommand;
-use tessera_client::{Client, GetSelfEnrollment, SetSelfEnrollment};
+use tessera_client::{GetSelfEnrollment, SetSelfEnrollment};
 
 use super::what_changed;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum SelfEnrollment {

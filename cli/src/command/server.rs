@@ -8,11 +8,7 @@ mod systemd;
 
 use std::io::{self, Read as _};
 use std::net::{SocketAddr, UdpSocket};
-use std::path::{Path, PathBuf};
-use std::time::Duration;
 
-use anyhow::Context as _;
-use clap::Args;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tessera_api::{Api, ApiSettings, Limits, Network, Radius, ServerState, Tls};
 use tessera_node::certificates::load_client_cas;
@@ -27,7 +23,8 @@ use tokio::task::JoinSet;
 use self::certificates::ListenerCertificates;
 use super::connection::{self, Connection};
 use super::doctor_file;
-use crate::{exit, output};
+use crate::command::prelude::*;
+use crate::exit;
 
 /// The lowest open file limit that leaves room for the log, snapshots and peer connections.
 const OPEN_FILES_MIN: u64 = 256;

@@ -2,12 +2,11 @@
 
 use std::fs::File;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use tessera_client::Session;
 
+use crate::command::prelude::*;
 use crate::private_file;
 
 /// A separate lock file, because the session file gets replaced and cannot be locked itself.

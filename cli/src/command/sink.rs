@@ -1,12 +1,11 @@
 //! `tessera sink`: manage and test event sinks.
 
-use clap::{Args, Subcommand, ValueEnum};
-use serde_json::json;
-use tessera_client::{Client, ListSinks, RemoveSink, Secret, SetSink, TestSink};
+use clap::ValueEnum;
+use tessera_client::{ListSinks, RemoveSink, SetSink, TestSink};
 
 use super::prompt::{self, Confirmation};
 use super::what_changed;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Sink {

@@ -1,13 +1,7 @@
 //! `tessera support`: LinOTP's subscription file.
 
-use std::path::PathBuf;
-
-use clap::Subcommand;
-use serde_json::json;
-use tessera_client::Client;
-
 use super::what_changed;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Support {

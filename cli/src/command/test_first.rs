@@ -1,10 +1,6 @@
 //! Keeps a resolver or provider that works from being replaced by one that does not.
 
-use anyhow::Context as _;
-use clap::Args;
-use tessera_client::ClientError;
-
-use crate::output;
+use crate::command::prelude::*;
 
 /// The inner error describes a failed test.
 type TestResult = Result<Result<(), String>, ClientError>;

@@ -14,11 +14,8 @@ mod lost;
 mod program;
 mod properties;
 
-use clap::{Args, Subcommand};
-use serde_json::json;
 use tessera_client::{
-    CheckRequest, Client, ClientError, ListUndoOperations, TokenAction, TokenSelector, UndoFilter, UserRef,
-    Verdict,
+    CheckRequest, ListUndoOperations, TokenAction, TokenSelector, UndoFilter, UserRef, Verdict,
 };
 use tessera_core::record::TokenType;
 
@@ -28,8 +25,8 @@ use super::connection::Connection;
 use super::side_request;
 use super::suggested_values::SuggestedValues;
 use super::timestamp::format_to_the_minute;
-use crate::exit::{UsageError, usage};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
+use crate::exit::UsageError;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Token {

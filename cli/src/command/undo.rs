@@ -1,16 +1,13 @@
 //! `tessera undo`: list and undo recent token changes.
 
-use anyhow::Context as _;
-use clap::{Args, Subcommand};
-use serde_json::json;
-use tessera_client::{Client, ListUndoOperations, RestoreTokens, RestoredToken, SkippedToken, UndoFilter};
+use tessera_client::{ListUndoOperations, RestoreTokens, RestoredToken, SkippedToken, UndoFilter};
 use tessera_core::settings::parse_duration;
 
 use super::prompt;
 use super::timestamp::{self, Timestamp, format_seconds, format_to_the_minute};
 use super::token::batch_runner::{format_count, with_retries};
-use crate::exit::{UsageError, usage};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
+use crate::exit::UsageError;
 
 const RESTORE_EXAMPLES: &str = "Examples:
   tessera undo restore 5f0c2a9be41d7733

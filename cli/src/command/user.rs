@@ -4,14 +4,11 @@ mod invitations;
 mod status;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use clap::{Args, Subcommand, ValueEnum};
-use serde_json::{Value, json};
+use clap::ValueEnum;
 use tessera_client::{
-    BlockUser, Client, EndSessions, ImportedUsers, ListGroups, Method, ShowRequest, UnblockUser, UserQuery,
-    UserRow,
+    BlockUser, EndSessions, ImportedUsers, ListGroups, Method, ShowRequest, UnblockUser, UserQuery, UserRow,
 };
 use tessera_core::import::FILE_BYTES_MAX;
 
@@ -19,8 +16,8 @@ use super::prompt::Confirmation;
 use super::resolver::{format_resolvers, resolver_name};
 use super::table_args::TableArgs;
 use super::{realm, resolver, side_request, token_search, what_changed};
+use crate::command::prelude::*;
 use crate::input;
-use crate::output::{self, Format};
 
 /// Timeout for checking whether a user exists. The check is only used to print a hint when a list is empty.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);

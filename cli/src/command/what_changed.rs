@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tessera_client::{Client, ClientError, ConfigItemDiff, DiffConfig, GetConfigHistory};
+use tessera_client::{ConfigItemDiff, DiffConfig, GetConfigHistory};
 use tessera_core::secret::url_password::SECRET_MASK;
 
 use super::side_request::or_warn;
-use crate::output;
+use crate::command::prelude::*;
 
 const PURPOSE: &str = "read what this command changes";
 

@@ -1,10 +1,7 @@
 //! `tessera why`: explain why a user cannot log in.
 
-use clap::Args;
-use serde_json::json;
 use tessera_client::{
-    Client, DiagnoseUser, DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, LinkedAccount,
-    UnfamiliarFailures,
+    DiagnoseUser, DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, LinkedAccount, UnfamiliarFailures,
 };
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::assumption::TokenlessRule;
@@ -12,7 +9,7 @@ use tessera_core::decide::diagnosis::DiagnosisReason as Reason;
 use tessera_core::decide::tokens::state::TokenState;
 
 use super::timestamp::format_seconds;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Args, Debug)]
 #[command(

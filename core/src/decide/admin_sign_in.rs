@@ -4,25 +4,20 @@
 
 pub mod recheck;
 
-use tessera_texts::text;
-
 use super::admins::local_accounts::audit_name;
 use super::admins::session::{AuthenticatedAdmin, admit_without_password};
 use super::admins::stored_session::check_live;
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
 use crate::decide::admins::mfa::find_administrator;
 use crate::decide::login::grant::Evidence;
 use crate::decide::login::passkey::{BeginPasskey, CheckPasskey, PasskeyChallenge};
+use crate::decide::prelude::*;
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::selfservice::sign_in::SignInFailure;
+use crate::decision::LoginSubject;
 use crate::decision::facts::{AdminSession, Administrator};
-use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
-use crate::record::{EntryPoint, SessionStage};
-use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::record::SessionStage;
 use crate::token::fido2::public_domain;
-use crate::user::{Serial, TransactionId};
 
 /// Returns the request for the sign-in page's challenge, if an administrator could have a passkey that works alone.
 #[must_use]

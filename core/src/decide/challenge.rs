@@ -7,18 +7,14 @@ pub(crate) mod forwarded;
 mod issue;
 pub(crate) mod origin;
 
-use std::sync::Arc;
-
 pub(crate) use self::issue::{TokenToChallenge, create};
-use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decide::directory::user::KnownUser;
-use crate::record::{ChallengeV1, IndexKey, Key, Record, TokenType, TokenV1, key, transaction_root};
+use crate::decide::prelude::*;
+use crate::record::{ChallengeV1, transaction_root};
 use crate::settings::Settings;
-use crate::time::UnixMillis;
 use crate::token::Attribute;
 use crate::token::challenge::validity_seconds;
-use crate::user::{Serial, TransactionId};
 
 /// A challenge that has not expired.
 #[derive(Clone, Debug)]

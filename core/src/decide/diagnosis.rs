@@ -6,14 +6,10 @@ mod reason;
 
 use std::net::IpAddr;
 
-use tessera_texts::text;
-
 pub use self::reason::DiagnosisReason;
 use crate::audit::account::Accounts;
-use crate::audit::reason::FailureReason;
 use crate::audit::search::Filter;
 use crate::audit::source::SourceNote;
-use crate::context::{Context, Request};
 use crate::decide::admins::audit_access::visible_logins;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{
@@ -28,6 +24,7 @@ use crate::decide::person::required::is_forwarding_blocked;
 use crate::decide::person::{PersonStatus, departure};
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::parse_simulated_client;
+use crate::decide::prelude::*;
 use crate::decide::protection::status::ProtectionStatus;
 use crate::decide::rights::{granted_realms, user_access_denied};
 use crate::decide::tokens::link_issuer::usable_invitation;
@@ -35,17 +32,15 @@ use crate::decide::tokens::state::{TokenState, TokenStates};
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
 use crate::decide::user_status::UserStatus;
-use crate::decision::facts::{Answer, Question};
-use crate::decision::{Refusal, Stop};
+use crate::decision::facts::Answer;
 use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, FirstFactor, ResolverKind, TokenHead, TokenType};
+use crate::record::{FirstFactor, TokenHead};
 use crate::resolver::hash_problem::HashProblem;
-use crate::time::UnixMillis;
 use crate::token::forward;
 use crate::user::account::AccountRestriction;
-use crate::user::{ApplicationName, RealmName, ResolverName, Serial};
+use crate::user::{ApplicationName, ResolverName};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Diagnose {

@@ -15,19 +15,13 @@ pub mod user;
 pub(crate) mod user_listing;
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use tessera_texts::text;
-
-use crate::context::Context;
-use crate::decision::availability::{Availability, Outage};
-use crate::decision::facts::{Answer, LongList, Question, SearchTerm, SerialPage};
-use crate::decision::{Refusal, Stop};
-use crate::record::{IndexKey, Key};
-use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver};
+use crate::decide::prelude::*;
+use crate::decision::availability::Outage;
+use crate::decision::facts::{Answer, LongList, SearchTerm, SerialPage};
+use crate::resolver::resolver_name::ResolverRef;
+use crate::user::AdminLogin;
 use crate::user::user_input::{has_single_unicode_form, to_nfc, to_nfd, unicode_forms};
-use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
 
 /// A longer name is nobody's, and never reaches a resolver. A directory can need seconds to normalize a long one.
 pub(crate) const NAME_BYTES_MAX: usize = 512;

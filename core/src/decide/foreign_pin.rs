@@ -1,13 +1,9 @@
 //! Stores, verifies and replaces the PIN hashes that came from another server.
 
 use crate::algo::foreign_hash::ForeignHash;
-use crate::context::Context;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::decision::facts::Question;
-use crate::record::{ForeignPin, Pin, TokenV1};
-use crate::secret::{Purpose, SealError, SecretText};
-use crate::user::Serial;
+use crate::decide::prelude::*;
+use crate::record::ForeignPin;
+use crate::secret::SealError;
 
 /// Encrypts a hash for the token with this serial.
 pub(crate) fn seal(cx: &mut Context<'_>, serial: &Serial, hash: &ForeignHash) -> Result<Pin, SealError> {

@@ -9,17 +9,11 @@ mod lookups;
 mod report;
 mod unevaluated;
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 pub use self::evaluate::EvaluateImpact;
 pub use self::report::{Effect, Impact, Omission, Person, Service, Uncertainty};
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
 use crate::decide::decide;
-use crate::decision::{Defect, Step, Stop};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::IndexKey;
+use crate::decide::prelude::*;
+use crate::decision::{Defect, Step};
 
 /// The configuration before and after a change that is not stored.
 #[derive(Clone, Debug)]

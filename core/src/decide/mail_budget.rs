@@ -2,19 +2,13 @@
 //!
 //! Sent emails are counted in one record per provider and minute, which keeps writes small and expires by itself.
 
-use std::sync::Arc;
-
 use serde_json::Value;
 
 use crate::configuration::fields::provider::{BACKGROUND_PER_DAY, BACKGROUND_PER_MINUTE};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::sealed_fields::provider_encryption_context;
-use crate::decision::Stop;
 use crate::message::{ProviderRef, Urgency};
-use crate::record::{Channel, key};
-use crate::secret::{Keyring, Purpose};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
+use crate::secret::Keyring;
 use crate::user::ProviderName;
 
 const DAY_SECONDS: u64 = 86_400;

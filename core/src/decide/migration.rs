@@ -18,12 +18,10 @@ pub mod users;
 
 use tessera_proto::migration::RecordAuditExport;
 
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::{
     GrantedRealms, granted_realms, permission_denied, require_all_rights, require_system_right,
 };
-use crate::decision::{Refusal, Stop, required};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::IMPORT;
 
 /// Requires the permissions of the owner role, because a migration can set the credentials of any user or

@@ -7,9 +7,8 @@ use zeroize::Zeroizing;
 use crate::algo::ocra::Suite;
 use crate::algo::seed::{key_bytes, parse_hash};
 use crate::algo::{HashAlgorithm, code_list};
-use crate::record::{TokenType, TokenV1, token_info};
-use crate::secret::{Keyring, Purpose, constant_time_eq, hmac_sha256};
-use crate::user::Serial;
+use crate::decide::prelude::*;
+use crate::secret::{Keyring, constant_time_eq, hmac_sha256};
 
 /// A digest of a key and of what its counter counts. It allows guessing the key, so it is never stored.
 pub(crate) type KeyDigest = [u8; 32];

@@ -14,14 +14,11 @@ use self::hints::Hints;
 pub(crate) use self::otp_format::OtpFormat;
 use self::otp_format::{PasswordPart, candidate_splits, split_by_format};
 use crate::configuration::fields::resolver::CHECK_PASSWORDS;
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
-use crate::decision::availability::Availability;
-use crate::decision::facts::{Answer, Question};
-use crate::decision::{LoginSubject, Stop};
+use crate::decide::prelude::*;
+use crate::decision::LoginSubject;
+use crate::decision::facts::Answer;
 use crate::record::{FirstFactor, Parameter};
-use crate::secret::SecretText;
-use crate::user::Owner;
 use crate::user::user_input::is_garbled;
 
 /// If the input is a known password followed by fewer than this many characters, the whole input is treated as a new

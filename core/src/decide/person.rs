@@ -17,12 +17,11 @@ pub(crate) mod required;
 use self::accounts::{Match, Person, has_records};
 use self::departure::Suspension;
 use self::enrollment::{Enrollment, Reason};
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::named_enum;
 use crate::record::BlockV1;
-use crate::user::{Owner, RealmName, ResolverName, Serial};
+use crate::user::ResolverName;
 
 named_enum! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,22 +1,17 @@
 //! Splits the submitted credential into PIN and OTP, and checks the PIN.
 
-use tessera_texts::text;
-
 use super::auth_context::AuthContext;
 use super::foreign_pin;
 use super::password::{self, PasswordResult};
 use super::policy_lookup::{PolicyTarget, all_values, value, value_for_entry_point};
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::prelude::*;
 use crate::decide::token_holder::TokenHolder;
-use crate::decision::availability::Availability;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::OTPPIN;
 use crate::policy::value::OtpPinMode;
-use crate::record::{FirstFactor, Pin, TokenV1};
-use crate::secret::{Purpose, SealError, Sealed, SecretText, constant_time_eq};
+use crate::record::FirstFactor;
+use crate::secret::{SealError, Sealed, constant_time_eq};
 use crate::user::user_input::unicode_forms;
-use crate::user::{RealmName, Serial};
 
 /// Returns the PIN mode of the login's application, or else from the policies of the user's realm. Without a user, uses
 /// the tokens' realms or the default realm.

@@ -1,35 +1,27 @@
 //! Policy lookups for a request. This module supplies the client, time and user, so that callers cannot forget any of
 //! them.
 
-use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::Arc;
-
-use tessera_texts::text;
 
 use super::directory::{LoginMatch, UserLookup, groups, match_login, user_by_id, user_by_login};
-use crate::context::Context;
 use crate::context::entry_rules::Authorization;
 use crate::decide::directory::is_deleted;
 use crate::decide::directory::replaced_groups;
 use crate::decide::directory::user::{KnownUser, realms_of};
+use crate::decide::prelude::*;
 use crate::decision::facts::{Administrator, ClientKind};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::combination::{is_in_wildcard, is_restriction};
 use crate::policy::condition::Specificity;
 use crate::policy::condition::client::RequestClient;
 use crate::policy::query::{Lookup, PolicyValue};
 use crate::policy::value::{ActionValue, ValueType, words};
-use crate::policy::{Directory, Identity, NO_REALM, Policy, Scope, Subject};
-use crate::record::{EntryPoint, GroupV1, TokenV1};
-use crate::resolver::resolver_name::{
-    ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec,
-};
+use crate::policy::{Directory, Identity, NO_REALM, Subject};
+use crate::record::GroupV1;
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
 use crate::settings::masking::{Syntax, mask};
 use crate::time::time_zone::WallTime;
 use crate::user::group::{GroupGap, GroupKey, MatchEffect};
-use crate::user::{Owner, RealmName, UserEntry};
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct PolicyTarget<'a> {

@@ -12,11 +12,9 @@ pub mod spraying;
 pub mod status;
 pub(crate) mod unfamiliar;
 
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::context::login_origin::{Familiarity, LoginOrigin, Source};
 use crate::decide::auth_context::AuthContext;
-use crate::user::{Owner, Serial};
+use crate::decide::prelude::*;
 
 /// Determines the login's origin. Returns false if its source is blocked, in which case no credential may be checked.
 ///

@@ -2,10 +2,8 @@
 
 use std::convert::Infallible;
 
-use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
-use crate::decision::{Refusal, Stop};
-use crate::user::RealmName;
+use crate::decide::prelude::*;
 
 /// A request whose only effect is to record a refusal in the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]

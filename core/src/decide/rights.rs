@@ -14,23 +14,14 @@ mod system_wide;
 pub(crate) mod token_effects;
 pub mod token_selection;
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use self::token_selection::Selection;
 use super::policy_lookup::{PolicyTarget, subject};
-use crate::context::Context;
 use crate::decide::directory::user::{UserParams, UserResolution};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
+use crate::decide::prelude::*;
+use crate::policy::NO_REALM;
 use crate::policy::catalogue::{Action, admin};
 use crate::policy::query::Lookup;
-use crate::policy::{NO_REALM, Scope};
-use crate::record::{TokenHead, TokenType, TokenV1};
-use crate::resolver::resolver_name::name_of;
-use crate::user::{RealmName, Serial};
+use crate::record::TokenHead;
 
 pub(crate) use event_sinks::{lacks_audit_scope, require_sink_rights};
 pub use protected_accounts::IsProtected;

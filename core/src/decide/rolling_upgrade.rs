@@ -1,12 +1,9 @@
 //! Keeps new keys and records out of the log until every member can decode them, so that no rule needs a gate.
 
-use tessera_texts::text;
-
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
-use crate::record::{FORMAT_LEVEL, Key, key};
+use crate::decide::prelude::*;
+use crate::record::FORMAT_LEVEL;
+use crate::state::is_level_current;
 use crate::state::txn::{Dependency, Expectation};
-use crate::state::{StateRead, is_level_current};
 use crate::upgrade::connections::with_exception;
 use crate::upgrade::is_misread;
 

@@ -1,14 +1,13 @@
 //! Enumerates the encrypted fields of every record type, for counting and re-encryption.
 
 use std::convert::Infallible;
-use std::sync::Arc;
 
+use crate::decide::prelude::*;
 use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
-    Channel, InfoValue, InvitationJobV1, Key, Parameter, Pin, PolicyV1, RadiusClientV1, RadiusCredential,
-    Record, SettingValue, TokenV1,
+    InfoValue, InvitationJobV1, Parameter, PolicyV1, RadiusClientV1, RadiusCredential, SettingValue,
 };
-use crate::secret::{KeyId, PinHash, Purpose, Sealed};
+use crate::secret::{KeyId, PinHash, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_context};
 use crate::user::ProviderName;
 

@@ -3,14 +3,9 @@
 //! Individual requests may impose lower limits. An oversized value that is already stored is accepted as long as
 //! it does not grow, so that its record remains editable.
 
-use tessera_texts::text;
-
 use crate::context::view::View;
-use crate::decision::Refusal;
-use crate::record::{
-    InfoValue, Key, Parameter, Pin, PolicyV1, RadiusCredential, Record, ResolverV1, SettingValue, TokenInfo,
-    TokenV1,
-};
+use crate::decide::prelude::*;
+use crate::record::{InfoValue, Parameter, PolicyV1, RadiusCredential, ResolverV1, SettingValue, TokenInfo};
 use crate::secret::Sealed;
 use crate::settings::branding::LOGO_KEY;
 

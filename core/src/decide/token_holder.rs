@@ -2,12 +2,9 @@
 
 use super::directory::user::KnownUser;
 use super::policy_lookup::{PolicyTarget, resolve_owner};
-use crate::context::Context;
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::Identity;
 use crate::policy::catalogue::Action;
-use crate::record::TokenV1;
-use crate::user::{RealmName, Serial};
 
 /// The owner of a token, as far as one action's policies care. Without one, only the policies for all users match.
 pub(crate) struct TokenHolder(Option<KnownUser>);

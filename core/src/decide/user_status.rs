@@ -1,12 +1,10 @@
 //! A user's one status in a realm, which every list, filter, count, export, page and command shows.
 
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::person::{block, departure};
+use crate::decide::prelude::*;
 use crate::decide::tokens::state::{TokenState, TokenStates};
-use crate::decision::Stop;
-use crate::record::{IndexKey, Record, SessionStage, SessionV1, TokenHead};
-use crate::time::UnixMillis;
+use crate::record::{SessionStage, SessionV1, TokenHead};
 
 /// If a user's tokens, links and blocks imply several statuses, the one declared last applies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

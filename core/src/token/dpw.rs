@@ -1,18 +1,11 @@
 //! `dpw`: a password that changes every day.
 
-use tessera_texts::text;
-
-use super::{
-    Attempt, LoginModes, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification, seed_text,
-};
 use crate::algo::dpw::{DIGITS, code};
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_DPW;
-use crate::secret::{SecretText, constant_time_eq};
+use crate::secret::constant_time_eq;
 
 use crate::token::UpcomingOtps;
-use crate::token::init::Init;
+use crate::token::prelude::*;
 
 pub(super) struct Dpw;
 

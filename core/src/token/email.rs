@@ -3,22 +3,15 @@
 //! Each OTP is valid only for the challenge that triggered it.
 
 use serde_json::Value;
-use tessera_texts::text;
 
+use super::Cooldown;
 use super::hmac::{hotp_for_token, is_last_used_otp};
 use super::sms::{HASH, code, non_blank, sent_challenge, set_seed};
-use super::{
-    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, TokenDraft, TokenError,
-    TokenRules, Verification,
-};
-use crate::context::Context;
 use crate::decide::messages::compose::mail_text;
-use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
-use crate::decision::{Refusal, Stop};
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
 use crate::message::template::MessageBody;
-use crate::record::{Channel, InfoValue};
-use crate::settings::Settings;
-use crate::token::init::Init;
+use crate::record::Channel;
+use crate::token::prelude::*;
 
 pub(super) struct Email;
 

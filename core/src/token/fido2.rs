@@ -17,17 +17,9 @@ pub(crate) use self::origins::is_foreign_at;
 pub(crate) use self::registration::{domain_of, passkey_domain, public_domain};
 pub(crate) use self::response::Assertion;
 
-use super::{
-    Attempt, LoginModes, NewChallenge, Profile, ResponseMode, RestoreWindow, TokenDraft, TokenError,
-    TokenRules, Verification,
-};
-use crate::context::Context;
-use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::PinOtpSplit;
-use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
-use crate::record::{TokenInfo, TokenV1, UsageV1};
-use crate::token::init::Init;
+use crate::token::prelude::*;
 
 pub(super) struct Fido2;
 

@@ -2,22 +2,14 @@
 //!
 //! [`crate::decide::login::attempt`] updates the target token during a login.
 
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
-use super::{
-    Attempt, LoginModes, NewChallenge, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
-};
-use crate::context::Context;
-use crate::decide::messages::outbox::Trigger;
 use crate::decide::rights::require_forward_target_permission;
 use crate::decide::usage::limits::find_exceeded_limit;
-use crate::decision::{Refusal, Stop};
 use crate::record::token_info::FORWARD_SERIAL;
-use crate::record::{InfoValue, TokenType, TokenV1, UsageV1, token_info};
 use crate::time::UnixMillis;
-use crate::token::init::Init;
+use crate::token::prelude::*;
 use crate::token::{Attribute, ResyncUpdate};
-use crate::user::Serial;
 use std::sync::Arc;
 
 pub(super) struct Forward;

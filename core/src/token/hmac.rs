@@ -1,25 +1,15 @@
 //! `hmac`: event-based OTP, RFC 4226.
 
-use tessera_texts::text;
-
-use super::{
-    Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, ResyncUpdate, TokenDraft, TokenError,
-    TokenRules, UriNames, Verification, seed_text,
-};
+use super::{OTP_PROMPT, OtpPair, ResyncUpdate, UriNames};
 use crate::algo::hotp::Hotp;
 use crate::algo::otpauth::{self, MovingFactor, Otpauth};
 use crate::algo::seed::parse_hash;
 use crate::algo::totp::window_around;
 use crate::algo::{HashAlgorithm, seed};
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_HOTP;
-use crate::record::{AutoResync, InfoValue, TokenV1, token_info};
-use crate::secret::{Keyring, SecretText};
-use crate::settings::Settings;
+use crate::record::AutoResync;
 use crate::token::UpcomingOtps;
-use crate::token::init::Init;
-use crate::user::Serial;
+use crate::token::prelude::*;
 
 pub(super) struct Hmac;
 

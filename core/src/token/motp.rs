@@ -7,19 +7,12 @@ use data_encoding::{HEXLOWER, HEXUPPER};
 use zeroize::Zeroizing;
 
 use super::hmac::{parse_seed, set_oath_params};
-use super::{
-    Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, TokenDraft, TokenError,
-    TokenRules, UriNames, Verification, device_pin, seed_text,
-};
+use super::{InfoUpdate, OTP_PROMPT, UriNames, device_pin};
 use crate::algo::HashAlgorithm;
 use crate::algo::motp::{Motp as Device, SLOT_SECONDS};
 use crate::algo::otpauth::{self, MovingFactor, Otpauth};
 use crate::algo::totp::window_around;
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenV1, UsageV1, token_info};
-use crate::secret::SecretText;
-use crate::token::init::Init;
+use crate::token::prelude::*;
 
 pub(super) struct Motp;
 

@@ -15,23 +15,16 @@ use zeroize::Zeroizing;
 
 use super::challenge::read_data;
 use super::hmac::requested_seed;
-use super::{
-    AnsweredChallenge, Attempt, LoginModes, NewChallenge, OtpPair, Profile, Proof, ResponseMode,
-    RestoreWindow, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification, device_pin, seed_text,
-};
+use super::{AnsweredChallenge, OtpPair, ResyncUpdate, device_pin};
 use crate::algo::hotp::WINDOW_MAX;
 use crate::algo::ocra::{Input, Suite, verify_code};
 use crate::algo::seed;
-use crate::context::Context;
-use crate::decide::messages::outbox::Trigger;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::QRTANURL;
-use crate::record::token_info::{self, InvalidTokenInfo};
-use crate::record::{AutoResync, InfoValue, TokenInfo, TokenV1, UsageV1};
-use crate::settings::Settings;
+use crate::record::AutoResync;
+use crate::record::token_info::InvalidTokenInfo;
 use crate::token::Attribute;
-use crate::token::init::{CallbackParams, Init};
-use crate::user::Serial;
+use crate::token::init::CallbackParams;
+use crate::token::prelude::*;
 
 pub(super) struct Ocra2;
 

@@ -13,23 +13,15 @@ use serde::{Deserialize, Serialize};
 
 use super::challenge::read_data;
 use super::phone::{complete_pairing, display_text, note_challenge, set_state, state, unpaired_copy};
-use super::{
-    Attempt, DeclineReason, LoginModes, NewChallenge, PhoneStatus, Profile, Proof, ResponseMode, TokenDraft,
-    TokenError, TokenRules, Verification,
-};
+use super::{DeclineReason, PhoneStatus};
 use crate::algo::phone::{MESSAGE_MAX, PairingResponse};
-use crate::context::Context;
-use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner_or_fail, value};
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
-use crate::decision::{Refusal, Stop};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::enrollment::PUSH_APP;
 use crate::policy::value::WordList;
-use crate::record::{ChallengeV1, TokenInfo, TokenV1, token_info};
-use crate::secret::Keyring;
-use crate::settings::Settings;
-use crate::token::init::Init;
+use crate::record::ChallengeV1;
+use crate::token::prelude::*;
 
 /// Appends the request's origin to the text displayed on the phone.
 fn append_origin(text: &str, trigger: &Trigger<'_>) -> String {

@@ -4,20 +4,12 @@
 //! A migrated token has the old server's hash instead, until its first login.
 
 use data_encoding::HEXLOWER;
-use tessera_texts::text;
 
-use super::{
-    Attempt, LoginModes, OTP_PROMPT, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
-    seed_text,
-};
+use super::OTP_PROMPT;
 use crate::algo::foreign_hash::ForeignHash;
-use crate::context::Context;
 use crate::decision::facts::{Answer, Question};
-use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenType, TokenV1};
-use crate::secret::{KeyId, Keyring, PinHash, Purpose, SealError, SecretText};
-use crate::token::init::Init;
-use crate::user::Serial;
+use crate::secret::{KeyId, PinHash, Purpose, SealError};
+use crate::token::prelude::*;
 
 pub(super) struct Pw;
 

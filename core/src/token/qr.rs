@@ -11,24 +11,16 @@ use super::phone::{
     CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, complete_pairing, display_text, note_challenge,
     phone_refusal, set_state, state, unpaired_copy,
 };
-use super::{
-    Attempt, LoginModes, NewChallenge, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
-};
 use crate::algo::phone::{
     PairedPhone, Pairing, PairingResponse, PhoneTokenType, QrChallenge, QrContent, tan, transaction_number,
 };
-use crate::context::Context;
-use crate::decide::messages::outbox::Trigger;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{
     QRTOKEN_CHALLENGE_SMS, QRTOKEN_CHALLENGE_URL, QRTOKEN_PAIRING_SMS, QRTOKEN_PAIRING_URL,
 };
 use crate::record::token_info::set_text;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
-use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
-use crate::settings::Settings;
+use crate::secret::{SealError, constant_time_eq};
 use crate::text::base64url;
-use crate::token::init::{EnrollmentDetail, Init};
+use crate::token::prelude::*;
 
 pub(super) struct Qr;
 

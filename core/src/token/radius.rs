@@ -1,17 +1,13 @@
 //! `radius`: like `remote`, but OTPs are verified by a RADIUS server.
 
 use data_encoding::HEXLOWER;
-use tessera_texts::text;
 
 use super::remote::{Upstream, remote_transaction_id, set};
-use super::{Attempt, TokenDraft, TokenError, seed_text};
-use crate::decision::Refusal;
 use crate::decision::facts::{ForwardedLogin, Question, RemoteServer};
 use crate::local_host::needs_signed_replies;
 use crate::policy::forward_server::host_and_port;
-use crate::record::token_info;
-use crate::secret::SecretText;
-use crate::token::init::{Init, UpstreamParams};
+use crate::token::init::UpstreamParams;
+use crate::token::prelude::*;
 
 pub(super) struct Radius;
 

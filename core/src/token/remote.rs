@@ -7,27 +7,17 @@
 //! in the token info.
 
 use serde_json::{Value, json};
-use tessera_texts::text;
 
-use super::{
-    Attempt, LoginModes, NewChallenge, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification,
-    seed_text,
-};
-use crate::context::Context;
-use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::PinOtpSplit;
 use crate::decision::facts::{Answer, Facts, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use crate::decision::upstream_reply::{is_success, reports_outage};
-use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
-use crate::record::{InfoValue, TokenInfo, TokenType, TokenV1, token_info};
 use crate::secret::url_password::{SECRET_MASK, UrlParts, mask_all};
-use crate::secret::{Keyring, Purpose, SealError, SecretText};
-use crate::settings::Settings;
+use crate::secret::{Purpose, SealError};
 use crate::settings::masking::{self, Syntax};
 use crate::text::url::Url;
-use crate::token::init::{Init, UpstreamParams};
-use crate::user::Serial;
+use crate::token::init::UpstreamParams;
+use crate::token::prelude::*;
 
 pub(super) struct Remote;
 

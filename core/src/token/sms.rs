@@ -5,25 +5,18 @@
 
 use std::collections::BTreeMap;
 
+use super::Cooldown;
 use super::hmac::{hotp_for_token, is_last_used_otp, requested_seed};
-use super::{
-    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, TokenDraft, TokenError,
-    TokenRules, Verification,
-};
 use crate::algo::seed;
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::messages::compose::{may_trigger_sms, should_send_next_sms, sms_text};
-use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
 use crate::decide::stored::transaction_id::fresh_id;
-use crate::decision::{Refusal, Stop};
 use crate::message::template::MessageBody;
-use crate::record::{Channel, InfoValue, TokenV1, token_info};
-use crate::secret::SecretText;
-use crate::settings::Settings;
+use crate::record::Channel;
 use crate::token::Attribute;
-use crate::token::init::Init;
-use crate::user::{Serial, TransactionId};
+use crate::token::prelude::*;
+use crate::user::TransactionId;
 
 pub(super) struct Sms;
 

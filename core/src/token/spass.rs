@@ -1,14 +1,10 @@
 //! `spass`: the PIN alone is the credential.
 
 use super::pw::apply_one_time_option;
-use super::{Attempt, LoginModes, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification};
 use crate::algo::seed;
-use crate::context::Context;
 use crate::decide::pin::PinOtpSplit;
-use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
-use crate::record::TokenV1;
-use crate::token::init::Init;
+use crate::token::prelude::*;
 
 pub(super) struct Spass;
 

@@ -6,17 +6,10 @@
 use serde_json::json;
 
 use super::pw::{parse_stored, stored_form};
-use super::{
-    Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, TokenDraft, TokenError,
-    TokenRules, Verification, seed_text,
-};
+use super::{InfoUpdate, OTP_PROMPT};
 use crate::algo::code_list;
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenType, TokenV1, UsageV1, token_info};
-use crate::secret::{Keyring, SecretText, random};
-use crate::token::init::{EnrollmentDetail, Init};
-use crate::user::Serial;
+use crate::secret::random;
+use crate::token::prelude::*;
 
 pub(super) struct Tan;
 

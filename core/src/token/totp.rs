@@ -1,27 +1,18 @@
 //! `totp`: time-based OTP, RFC 6238.
 
-use tessera_texts::text;
-
 use super::hmac::{hotp_for_attempt, oath_uri, parse_seed, set_oath_params};
-use super::{
-    Attempt, LoginModes, OTP_PROMPT, OtpPair, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
-    TokenError, TokenRules, UriNames, Verification,
-};
+use super::{OTP_PROMPT, OtpPair, ResyncUpdate, UriNames};
 use crate::algo::HashAlgorithm;
 use crate::algo::hotp::Hotp;
 use crate::algo::otpauth::MovingFactor;
 use crate::algo::seed::{self, parse_hash};
 use crate::algo::totp::{clock_drift, step_at, window_around};
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::MAX_COUNT_TOTP;
-use crate::record::token_info::{self, InvalidTokenInfo};
-use crate::record::{AutoResync, InfoValue, TokenV1, UsageV1};
-use crate::secret::SecretText;
-use crate::settings::Settings;
+use crate::record::AutoResync;
+use crate::record::token_info::InvalidTokenInfo;
 use crate::time::UnixMillis;
 use crate::token::UpcomingOtps;
-use crate::token::init::Init;
+use crate::token::prelude::*;
 
 pub(super) struct Totp;
 

@@ -6,27 +6,19 @@ use serde_json::{Value, json};
 
 use super::fido2::credential::{LAST_AUTH_AT, format_timestamp};
 use super::fido2::{Assertion, domain_of, split_before_json};
-use super::{
-    AnsweredChallenge, Attempt, InfoUpdate, LoginModes, NewChallenge, Profile, Proof, ResponseMode,
-    RestoreWindow, TokenDraft, TokenError, TokenRules, Verification,
-};
+use super::{AnsweredChallenge, InfoUpdate};
 use crate::algo::u2f::{
     ExpectedClientData, U2fError, challenge_text, from_webauthn, verify_assertion, verify_registration,
 };
-use crate::context::Context;
-use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::{PinCheck, PinOtpSplit};
 use crate::decide::policy_lookup::{PolicyTarget, value};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::{U2F_APP_ID, U2F_VALID_FACETS};
 use crate::policy::value::OtpPinMode;
 use crate::record::token_info::set_text;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
-use crate::settings::Settings;
 use crate::text::base64url;
 use crate::token::Attribute;
 use crate::token::challenge::{read_data, validity_seconds};
-use crate::token::init::{EnrollmentDetail, Init};
+use crate::token::prelude::*;
 use crate::user::RealmName;
 
 pub(super) struct U2f;

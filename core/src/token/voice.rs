@@ -2,23 +2,16 @@
 //!
 //! Each call uses a random counter, which is stored in the challenge.
 
+use super::Cooldown;
 use super::email::counter_of_sent_otp;
 use super::hmac::hotp_for_token;
 use super::sms::{PHONE, non_blank, sent_challenge};
-use super::{
-    Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, TokenDraft, TokenError,
-    TokenRules, Verification,
-};
 use crate::algo::seed;
-use crate::context::Context;
 use crate::decide::messages::compose::voice_call_text;
-use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
-use crate::decision::{Refusal, Stop};
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
 use crate::message::template::MessageBody;
-use crate::record::{Channel, InfoValue};
-use crate::secret::SecretText;
-use crate::settings::Settings;
-use crate::token::init::Init;
+use crate::record::Channel;
+use crate::token::prelude::*;
 
 pub(super) struct Voice;
 

@@ -3,18 +3,13 @@
 use data_encoding::BASE64;
 use hmac::{Hmac, Mac};
 use sha1::Sha1;
-use tessera_texts::text;
 use zeroize::Zeroizing;
 
-use super::{Attempt, LoginModes, OtpPair, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification};
+use super::OtpPair;
 use crate::algo::yubikey::is_modhex;
-use crate::context::Context;
 use crate::decision::facts::{Answer, Question};
-use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, token_info};
-use crate::secret::{SecretText, constant_time_eq, keyed_mac};
-use crate::settings::Settings;
-use crate::token::init::Init;
+use crate::secret::{constant_time_eq, keyed_mac};
+use crate::token::prelude::*;
 
 pub(super) struct Yubico;
 

@@ -3,21 +3,14 @@
 //! A YubiKey slot in OATH-HOTP mode is an ordinary `hmac` token, whose serial begins with `UBOM`.
 
 use data_encoding::HEXLOWER;
-use tessera_texts::text;
 use zeroize::Zeroizing;
 
 use super::hmac::requested_seed;
-use super::{
-    Attempt, InfoUpdate, LoginModes, OtpPair, Profile, Proof, RestoreWindow, TokenDraft, TokenError,
-    TokenRules, Verification, seed_text,
-};
+use super::{InfoUpdate, OtpPair};
 use crate::algo::seed;
 use crate::algo::yubikey::{OTP_CHARS, OTPS_PER_SESSION, OtpPayload, decrypt, is_modhex};
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1, token_info};
 use crate::secret::constant_time_eq;
-use crate::token::init::Init;
+use crate::token::prelude::*;
 
 pub(super) struct Yubikey;
 

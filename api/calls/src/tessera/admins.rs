@@ -2,10 +2,6 @@
 //!
 //! Requires a session with permission to read or write the system configuration. API keys are not accepted.
 
-use serde::Serialize;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::api_key::ListApiKeys;
 use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
@@ -18,6 +14,7 @@ use tessera_core::time::UnixMillis;
 use tessera_proto as proto;
 
 use crate::linotp::admin::init::token_link;
+use crate::prelude::*;
 
 pub(crate) async fn list(call: Call, _: proto::ListAdmins) -> Result<Vec<proto::Administrator>, Failure> {
     let admins = call.run(ListAdmins).await?;

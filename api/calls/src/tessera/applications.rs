@@ -1,9 +1,6 @@
 //! What users log in to: applications, the keys that sign their ID tokens, and RADIUS clients.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::params::filled;
-use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::applications::{other_callers, recent_logins, run_test};
 use tessera_api_ops::audit::recent::Unread;
 use tessera_api_ops::impact::{self, preview};
@@ -20,6 +17,8 @@ use tessera_node::audit::CheckedAuditRow;
 use tessera_node::id_tokens::generate_keys;
 use tessera_proto as proto;
 use tessera_texts::Language;
+
+use crate::prelude::*;
 
 async fn run_or_preview<R: Request>(
     call: &Call,

@@ -1,18 +1,14 @@
 //! The audit log: how far back it reaches, the key that verifies its signatures, and the hourly login counts.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::{gap_reply, search_failure};
 use tessera_api_ops::login_stats::{HOURS_MAX, LoginCounts, LoginStats, recent_hours};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::admins::audit_access::ViewAudit;
 use tessera_core::decide::reports::login_stats::ViewLoginStats;
 use tessera_proto as proto;
+
+use crate::prelude::*;
 
 pub(crate) async fn status(call: Call, _: proto::GetAuditStatus) -> Result<proto::AuditStatus, Failure> {
     call.run(ViewAudit::default()).await?;

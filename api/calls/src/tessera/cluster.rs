@@ -7,10 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use data_encoding::HEXLOWER;
 use http::HeaderValue;
-use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::cluster::{
     known_keys, leave_cluster, leave_cluster_on_stop, remove_node, rotate_key, transfer_leadership,
 };
@@ -21,6 +18,8 @@ use tessera_core::secret::KeyId;
 use tessera_node::backup::StartBackupError;
 use tessera_node::{KeyStatus, MembershipState};
 use tessera_proto as proto;
+
+use crate::prelude::*;
 
 pub(crate) async fn status(call: Call, _: proto::GetClusterStatus) -> Result<proto::ClusterStatus, Failure> {
     let node = &call.shared.node;

@@ -4,18 +4,15 @@
 
 use std::collections::BTreeMap;
 
-use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, Text, optional, required, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::config_params::{STRICT, audit_action, checked, rollback_target, set_policy_request};
 use tessera_api_ops::impact;
 use tessera_core::decide::config::{ApplyConfig, ChangeOptions, ChangeSummary, RollbackConfig};
 use tessera_core::decide::system::policy::{DelPolicy, PreviewLostRights, SetPolicy};
 use tessera_core::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
-use tessera_core::decision::Refusal;
-use tessera_core::secret::SecretText;
 use tessera_proto as proto;
+
+use crate::prelude::*;
 
 fn change(change: ChangeSummary) -> proto::ConfigChange {
     let ChangeSummary { version, at, administrator, client, action, first_items, item_count } = change;

@@ -4,18 +4,13 @@
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
-use schemars::JsonSchema;
-use serde::Serialize;
-use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::{gap_reply, search_failure};
-use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 use tessera_node::audit::signing::SignAuditError;
 use tessera_proto as proto;
+
+use crate::prelude::*;
 
 /// The allowed timeouts for a state comparison, in seconds. The maximum is below the request timeout.
 const TIMEOUT_RANGE: std::ops::RangeInclusive<u64> = 1..=15;

@@ -1,14 +1,13 @@
 //! `/system/leavers`: the job that retires orphaned and unused tokens.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::leavers::schedule::{AuthorizePlan, RequestRun, ShowStatus};
-use tessera_core::decision::Refusal;
 use tessera_core::record::{DirectoryProblem, PlanId};
 use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::ResolverSpec;
 use tessera_proto as proto;
+
+use crate::prelude::*;
 
 fn skipped(spec: &ResolverSpec, problem: DirectoryProblem) -> proto::SkippedResolver {
     proto::SkippedResolver { resolver: name_of(spec).to_owned(), problem: problem.name().to_owned() }

@@ -1,11 +1,8 @@
 //! `/migration`: receives the tokens, administrators and policies that `tessera migrate` reads from another server.
 
 use serde::de::DeserializeOwned;
-use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, optional, required, value};
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, filled, invalid_param};
-use tessera_api_http::reply::{self, Reply};
+use tessera_api_http::params::filled;
 use tessera_core::decide::migration::admins::{MigrateAdmins, SourceAdmin};
 use tessera_core::decide::migration::compare::CompareTokens;
 use tessera_core::decide::migration::outcome::Outcome;
@@ -13,11 +10,11 @@ use tessera_core::decide::migration::policies::{MigratePolicies, SourcePolicy};
 use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::decide::migration::tokens::MigrateTokens;
 use tessera_core::decide::migration::users::ListUsers;
-use tessera_core::decision::Refusal;
 use tessera_node::run_blocking;
 use tessera_proto::migration as proto;
 
 use crate::linotp::system::resolver::definition;
+use crate::prelude::*;
 
 const MIB: usize = 1024 * 1024;
 const TOKEN_LIMITS: BatchLimits = BatchLimits { items: 500, mebibytes: 16 };

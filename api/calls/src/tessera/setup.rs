@@ -2,18 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::params::filled;
 use tessera_core::decide::cluster::node_registry::InviteNode;
 use tessera_core::decide::cluster::setup_token::{IssueSetupToken, RedeemSetupToken};
-use tessera_core::decision::Refusal;
 use tessera_node::certificates::{self, IssuedCertificate};
 use tessera_node::config::{NodeConfig, Renewal};
 use tessera_node::keys::StoredKeys;
 use tessera_node::membership::host_names;
 use tessera_node::membership::setup_token::SetupToken;
 use tessera_proto as proto;
+
+use crate::prelude::*;
 
 /// Logs the cause instead of returning it, because it contains file paths that anonymous callers must not see.
 fn key_read_error(error: impl std::error::Error) -> Refusal {

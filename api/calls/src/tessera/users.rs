@@ -1,9 +1,6 @@
 //! Users and their access: enrollment status, groups, blocks, and why a login fails.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{filled, invalid_param};
-use tessera_api_http::reply::{self, Reply};
+use tessera_api_http::params::filled;
 use tessera_api_ops::audit::recent::{Unread, newest_rows};
 use tessera_api_ops::login_outcome::expected_login;
 use tessera_api_ops::person;
@@ -26,6 +23,8 @@ use tessera_core::resolver::roster::Freshness;
 use tessera_node::audit::CheckedAuditRow;
 use tessera_proto as proto;
 use tessera_texts::Language;
+
+use crate::prelude::*;
 
 const DEFAULT_LIMIT: usize = 100;
 const LIMIT_MAX: usize = 10_000;

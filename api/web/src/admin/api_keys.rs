@@ -1,28 +1,18 @@
 //! `/manage/keys`: API keys, which applications use instead of a username and password.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::audit::{patterns, search_failure};
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, NewApiKey, REALM, RevokeApiKey};
 use tessera_core::decide::system::submission::Submission;
-use tessera_core::decision::Refusal;
 use tessera_core::record::{ApiKeyV1, Key};
-use tessera_core::time::UnixMillis;
-use tessera_texts::{Label, Language, msg, say, text};
 
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
 use crate::admin::settings::view::Tab;
-use crate::components::{
-    Icon, Note, StatusStyle, Tone, alert, button, checkbox, copyable_secret, dialog_buttons, empty_state,
-    field, form_problem, hidden_input, select_field, url_encode,
-};
+use crate::components::{checkbox, copyable_secret, empty_state, form_problem, select_field};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const PAGE: &str = Tab::Keys.url();
 const DAY: u64 = 86_400;

@@ -12,15 +12,13 @@ mod test_login;
 
 use std::collections::BTreeMap;
 
-use maud::{Html, html};
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus};
 use tessera_core::record::Key;
 use tessera_core::user::ApplicationName;
 
 use crate::admin::context::AdminContext;
-use crate::components::{breadcrumbs, url_encode};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const LIST_URL: &str = Section::Applications.url();
 

@@ -3,16 +3,11 @@
 pub(crate) mod mail;
 mod setting_field;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::settings::SettingChange;
 use tessera_core::settings::branding::accent::Colour;
 use tessera_core::settings::branding::logo::{LOGO_KIB_MAX, Logo, LogoError};
 use tessera_core::settings::branding::mail::{MailKind, MailTemplate};
 use tessera_core::settings::branding::{ACCENT_KEY, BANNER_KEY, LOGO_KEY, NAME_KEY};
-use tessera_texts::{msg, say};
 
 use self::mail::{mail_name, mail_url};
 use self::setting_field::{SettingField, save, stored_value};
@@ -20,8 +15,9 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
 use crate::brand::Brand;
-use crate::components::{Icon, checkbox, field, hidden_input};
+use crate::components::checkbox;
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;

@@ -1,9 +1,5 @@
 //! `/manage/history`: the list of configuration changes, differences between versions, and rollbacks.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::audit::labels::action_label;
 use tessera_api_ops::config_params::{audit_action, rollback_target};
 use tessera_api_ops::impact::of_rollback;
@@ -12,16 +8,13 @@ use tessera_core::decide::config::{
     HistoryPage, Operation, RollbackConfig, RollbackTarget,
 };
 use tessera_core::decide::impact::Impact;
-use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
-use crate::components::{
-    Note, Tone, breadcrumbs, button, cancel_button, extract_refusal, field, hidden_input, impact,
-    problem_text, text, url_encode,
-};
+use crate::components::{extract_refusal, impact, text};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const PAGE_SIZE: usize = 30;
 const DIFF_URL: &str = "/manage/history/diff";

@@ -1,19 +1,12 @@
 //! Context shared by all admin pages: permissions, navigation and cluster health.
 
-use maud::Html;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::{PageRequest, SignedInAdmin};
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
-use tessera_core::decision::Refusal;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use tessera_core::settings::LastAccess;
-use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
-use tessera_core::user::RealmName;
-use tessera_texts::{Label, Language, text};
 
 use super::flash::session_csrf;
 use super::health_cache::HealthCache;
@@ -21,6 +14,7 @@ use crate::brand::Brand;
 use crate::components::timestamp::localize;
 use crate::components::{Form, Timestamp};
 use crate::layout::{Health, Section};
+use crate::prelude::*;
 
 pub(crate) struct AdminContext {
     pub(crate) language: Language,

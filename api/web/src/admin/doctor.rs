@@ -1,17 +1,12 @@
 //! `/manage/doctor`: the findings of `/system/doctor`, each with its fix.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_core::decide::system::doctor::{AffectedObject, Finding};
-use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::settings::view::Tab;
-use crate::components::{Note, StatusStyle, Tone, url_encode};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let findings = call.shared.extension::<DoctorCache>().check(&call).await?;

@@ -3,14 +3,11 @@
 //! cannot show a message or an undo button.
 
 use data_encoding::BASE64URL_NOPAD;
-use maud::Html;
-use tessera_api_http::call::Call;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
-use tessera_texts::{Language, msg, say};
 
+use crate::components::Form;
 use crate::components::token::{last_token_notice, token_url};
-use crate::components::{Form, button, url_encode};
+use crate::prelude::*;
 
 pub(crate) struct Flash<'a> {
     pub(crate) action: &'a str,

@@ -8,22 +8,16 @@ mod field;
 
 use std::collections::BTreeMap;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::context::Request;
 use tessera_core::decide::system::submission::{REVISION, Submission};
-use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
-use tessera_core::secret::SecretText;
-use tessera_texts::{Language, msg};
 
 use self::field::{Frame, Shown};
 use super::context::AdminContext;
 use super::flash::{self, Flash, session_csrf};
-use crate::components::{Form, Note, Tone, button, hidden_input, problem_text, refusal_of};
+use crate::components::{Form, refusal_of};
 use crate::layout::Notice;
+use crate::prelude::*;
 
 pub(crate) use self::field::{ADD_ROW, Control, Field, Group, switch_value};
 

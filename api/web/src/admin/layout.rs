@@ -1,16 +1,13 @@
 //! The frame of an admin page: navigation, notice and keyboard shortcuts.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::reply::{Reply, web_page};
-use tessera_texts::{Label, msg, say};
+use tessera_api_http::reply::web_page;
 
 use super::context::AdminContext;
 use super::flash::{self, Flash};
 use crate::components::timestamp::zone_note;
-use crate::components::{Icon, StatusStyle, Tone, hidden_input};
 use crate::language::other_languages;
 use crate::layout::{Notice, Section, document};
+use crate::prelude::*;
 
 impl AdminContext {
     pub(crate) fn page(&self, title: &str, content: &Html, notice: Option<Notice<'_>>) -> Reply {

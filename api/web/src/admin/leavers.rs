@@ -2,23 +2,17 @@
 
 use std::time::Duration;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::leavers::plan::Plan;
 use tessera_core::decide::leavers::rules::{Change, Step};
 use tessera_core::decide::leavers::schedule::{AuthorizePlan, RequestRun, ShowStatus};
 use tessera_core::record::{LeaverReason, LeaversRunV1, PlanId};
 use tessera_core::resolver::resolver_name::name_of;
-use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::former_user;
 use crate::components::token::{token_url, undo_notice};
-use crate::components::{Note, Tone, breadcrumbs, button, hidden_input};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const PLAN_TIMEOUT: Duration = Duration::from_secs(120);
 const URL: &str = "/manage/leavers";

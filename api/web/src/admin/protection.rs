@@ -2,19 +2,14 @@
 
 use std::sync::Arc;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::protection::spraying::UNBLOCK_ACTION;
 use tessera_core::decide::system::blocked_sources::{ListBlockedSources, UnblockSource};
 use tessera_core::record::SourceBlockV1;
-use tessera_texts::{msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::{Icon, button, hidden_input};
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// Older blocks are found by searching.
 const ROWS_MAX: usize = 50;

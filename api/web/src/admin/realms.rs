@@ -1,9 +1,5 @@
 //! `/manage/realms/{name}`: a realm and the order of its resolvers.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::impact::unless_refused;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::strict::Checked;
@@ -11,10 +7,8 @@ use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decide::users::realm::{DelRealm, RealmView, SetDefaultRealm, SetRealm};
 use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
-use tessera_core::decision::Refusal;
 use tessera_core::resolver::resolver_name::name_of;
-use tessera_core::user::{RealmName, ResolverSpec};
-use tessera_texts::{msg, say, text};
+use tessera_core::user::ResolverSpec;
 
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
@@ -23,12 +17,10 @@ use crate::admin::resolvers::realm_assignment::set_realm;
 use crate::admin::resolvers::view::{
     ResolverType, breadcrumb_nav, reachability_badge, realm_url, resolver_url,
 };
+use crate::components::extract_refusal;
 use crate::components::impact::{self, is_unreviewed};
-use crate::components::{
-    Icon, Note, Tone, button, cancel_button, dialog_buttons, dropdown, extract_refusal, hidden_input,
-    problem_text, url_encode,
-};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let name = RealmName::normalized(call.path_param("name"));

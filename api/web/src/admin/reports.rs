@@ -3,11 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::reporting::trend::{Trend, TrendPeriod, delete_old_reports, trends};
 use tessera_api_ops::user_status;
 use tessera_core::decide::reports::recorded_counts::ReportedStatuses;
@@ -15,18 +10,13 @@ use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
 use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
 use tessera_core::policy::NO_REALM;
-use tessera_core::time::UnixMillis;
-use tessera_core::user::RealmName;
-use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::timestamp::RelativeDay;
-use crate::components::{
-    Icon, Note, Timestamp, Tone, alert, button, dialog_buttons, field, form_problem, problem_text,
-    select_field, text, url_encode,
-};
+use crate::components::{Timestamp, form_problem, select_field, text};
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// How long the page waits for the resolvers' user lists.
 const COVERAGE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -1,21 +1,17 @@
 //! `/manage/self-service`: sets the public URL, opens the portal, and turns self-enrollment on or off.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::doctor::settings::public_url_path;
 use tessera_core::decide::system::self_enrollment::{
     GetSelfEnrollment, SelfEnrollment, SetSelfEnrollment, is_public_url,
 };
 use tessera_core::settings::has_path;
-use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, revision_input};
-use crate::components::{Note, Tone, button, extract_refusal, field, problem_text, url_encode};
+use crate::components::extract_refusal;
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::SelfService).await?;

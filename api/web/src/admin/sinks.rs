@@ -2,27 +2,19 @@
 
 mod table;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::sinks::{TestOutcome, run_test};
 use tessera_core::decide::system::sinks::{
     DEFAULT_BATCH_SIZE, ListSinks, RemoveSink, SetSink, SinkStatus, TestSink,
 };
-use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, SinkSecret};
-use tessera_texts::{Language, msg, say, text};
 
 use self::table::{clear_parameter, table};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, page_with_confirmation};
-use crate::components::{
-    Icon, Note, StatusStyle, Tone, button, copyable_secret, dialog_buttons, empty_state, hidden_input,
-    url_encode,
-};
+use crate::components::{copyable_secret, empty_state};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const PAGE: &str = Section::Sinks.url();
 

@@ -1,23 +1,18 @@
 //! `/manage/subscription`: shows, installs or removes the LinOTP subscription file. No feature depends on it.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::license_upload::read_license;
 use tessera_core::configuration::subscription_file::Volume;
 use tessera_core::decide::system::settings::DelConfig;
 use tessera_core::decide::system::subscription::{SetSupport, ShowSubscription, Subscription};
-use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
-use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
+use crate::components::form_problem;
 use crate::components::timestamp::localize;
-use crate::components::{Note, Tone, alert, button, dialog_buttons, form_problem, hidden_input};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const PAGE: &str = Tab::Subscription.url();
 

@@ -2,33 +2,24 @@
 
 use std::time::Duration;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::undo::{self, LIST_ACTION, RESTORE_ACTION};
 use tessera_core::decide::undo::filter::UndoFilter;
 use tessera_core::decide::undo::list::{ListOperations, OperationList, OperationSummary};
 use tessera_core::decide::undo::outcome::{SkipReason, TokenOutcome};
 use tessera_core::decide::undo::purge::PurgeDeleted;
 use tessera_core::decide::undo::restore::{RestoreTokens, RestoredBatch};
-use tessera_core::decision::Refusal;
 use tessera_core::record::UndoAction;
-use tessera_core::time::UnixMillis;
 use tessera_core::user::Serial;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
-use tessera_texts::{Language, msg, say, text};
 use tracing::Instrument as _;
 
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::timestamp::utc_seconds;
-use crate::components::{
-    Note, Tone, breadcrumbs, button, dialog_buttons, field, hidden_input, select_field, text, url_encode,
-};
+use crate::components::{select_field, text};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const LISTED_OPERATIONS_MAX: usize = 50;
 const RESTORE_TIMEOUT: Duration = Duration::from_secs(120);

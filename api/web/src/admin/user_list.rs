@@ -3,22 +3,18 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::user_status::{AUDIT_ACTION, all_users, export};
 use tessera_core::decide::rollout::user_list::{ListUserStatus, UserFilter, UserRow, UserStatusPage};
 use tessera_core::decide::user_status::UserStatus;
-use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::{full_name, user_url};
 use crate::admin::tokens::view::add_resolver_prompt;
 use crate::components::pager::{Pager, page_number};
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Icon, Note, StatusStyle, Tone, button, search_input, table_head, url_encode};
+use crate::components::{search_input, table_head};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const ROWS_PER_PAGE: u16 = 20;
 /// Extra time for a page that may have to list a whole directory.

@@ -1,21 +1,17 @@
 //! `/selfservice/history`: the user's recent logins and changes.
 
-use maud::html;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::audit::user_activity;
 use tessera_core::audit::action::ActionClass;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::audit::{REPLACES_TOKEN, SECOND_FACTOR_NEEDED};
 use tessera_node::audit::CheckedAuditRow;
-use tessera_texts::{Language, msg};
 
 use super::context::PortalContext;
 use super::layout::{Layout, PortalPage, Viewer};
 use crate::admin::audit::recent_events;
 use crate::components::audit_event::{Event, EventKind};
+use crate::prelude::*;
 
 const MAX_ROWS: u64 = 40;
 

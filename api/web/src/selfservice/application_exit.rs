@@ -2,20 +2,16 @@
 
 use http::header::REFERRER_POLICY;
 use http::{HeaderValue, StatusCode};
-use maud::html;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
+use tessera_api_http::reply::ReplyOutcome;
 use tessera_core::decide::oidc::request::{BrowserRequest, Exit, RequestError};
 use tessera_core::decide::oidc::sign_in::Progress;
 use tessera_core::decide::selfservice::login_page::LoginPageInfo;
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::secret::SecretText;
-use tessera_texts::msg;
 
 use super::context::public_page;
 use super::layout::{PortalPage, Viewer, helpdesk};
 use crate::flow::oidc_url;
+use crate::prelude::*;
 
 /// Returns to the client, or explains why its request cannot be trusted with a redirect.
 pub(crate) async fn leave(call: &Call, exit: Exit) -> Result<Reply, Failure> {

@@ -1,18 +1,14 @@
 //! Context shared by all self-service pages: the user's account, and helpers for forms and errors.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::selfservice_cookie::UserCookie;
 use tessera_core::decide::selfservice::account::{Account, OwnToken, ShowAccount};
 use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
-use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
-use tessera_texts::{Language, msg};
 
 use super::form_error::FormError;
 use super::layout::{HOME, PortalLayout, PortalPage, Viewer};
 use crate::flow::{Flow, NO_SESSION};
+use crate::prelude::*;
 
 pub(crate) struct PortalContext {
     pub(crate) account: Box<Account>,

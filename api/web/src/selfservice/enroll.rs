@@ -1,26 +1,18 @@
 //! `/selfservice/new`: chooses and adds a sign-in method.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassignedToken};
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
-use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
-use tessera_core::record::TokenType;
-use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
-use tessera_texts::msg;
 
 use super::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use super::form_error::{FormError, error_note};
 use super::layout::{Layout, PortalPage, Viewer};
 use super::pin;
 use super::verify_token::setup_page;
-use crate::components::{Icon, field, url_encode};
 use crate::flow::{Flow, oidc_url, with_query};
+use crate::prelude::*;
 
 /// Length of the public ID at the start of a YubiKey OTP.
 const YUBICO_ID_LEN: usize = 12;

@@ -1,22 +1,16 @@
 //! `/selfservice/link`: the landing page for one-time enrollment links.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
-use tessera_texts::{msg, say};
 
 use super::context::{PortalContext, public_page};
 use super::layout::{PortalPage, Viewer, helpdesk};
 use super::verify_token::{resume_url, setup_page};
-use crate::components::hidden_input;
 use crate::flow::NO_SESSION;
+use crate::prelude::*;
 
 const LINK_AUDIT_ACTION: &str = "userservice/link";
 

@@ -1,12 +1,12 @@
 //! What a form says when it has to be filled in again.
 
 use http::StatusCode;
-use maud::{Html, html};
 use tessera_core::user::account::AccountRestriction;
-use tessera_texts::{Label, Text, msg};
+use tessera_texts::Text;
 
 use super::layout::Viewer;
 use crate::flow::Flow;
+use crate::prelude::*;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum FormError {

@@ -1,20 +1,15 @@
 //! `/selfservice/`: the user's account status, sign-in methods and troubleshooting links, and the help page.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_core::policy::catalogue::selfservice::{DISABLE, HISTORY};
-use tessera_core::record::{SessionStage, TokenType};
-use tessera_texts::{Label, msg, say};
+use tessera_core::record::SessionStage;
 
 use super::context::{PortalContext, public_page};
 use super::enroll;
 use super::layout::{HOME, Layout, PortalPage, Viewer, helpdesk, invitation_note};
 use super::token::TokenCard;
 use super::verify_token::resume_url;
-use crate::components::{Icon, Note, Tone, url_encode};
+use crate::prelude::*;
 
 /// Warn when no more than this many recovery codes remain.
 const LOW_CODES_THRESHOLD: usize = 2;

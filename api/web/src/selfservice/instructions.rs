@@ -1,17 +1,13 @@
 //! Tells users what to type at each of their applications, and offers recovery codes.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::dry_run::{Acceptance, Outcome, Rejection};
 use tessera_core::decide::selfservice::instructions::ShowInstructions;
-use tessera_core::record::{FirstFactor, TokenType};
+use tessera_core::record::FirstFactor;
 use tessera_core::user::ApplicationName;
-use tessera_texts::{Language, msg, say};
 
 use super::context::PortalContext;
-use crate::components::Icon;
+use crate::prelude::*;
 
 impl PortalContext {
     /// Renders nothing for a user without applications.

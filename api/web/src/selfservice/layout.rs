@@ -1,18 +1,16 @@
 //! The portal's layout and shared building blocks.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
 use tessera_api_http::page_request::Area;
-use tessera_api_http::reply::{Reply, web_page};
+use tessera_api_http::reply::web_page;
 use tessera_core::decide::selfservice::login_page::LoginPageInfo;
-use tessera_texts::{Label, Language, msg};
 
 use crate::brand::Brand;
+use crate::components::Form;
 use crate::components::timestamp::zone_note;
-use crate::components::{Form, Icon, hidden_input};
 use crate::flow::{Flow, oidc_url};
 use crate::language::other_languages;
 use crate::layout::document;
+use crate::prelude::*;
 
 pub(crate) const HOME: &str = "/selfservice/";
 

@@ -2,9 +2,9 @@
 
 use http::StatusCode;
 use http::header::{CONTENT_SECURITY_POLICY, HeaderValue};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, plain_page, see_other};
+use tessera_api_http::reply::plain_page;
+
+use crate::prelude::*;
 
 /// A relaxed CSP, because the app uses inline styles and scripts.
 const CSP: HeaderValue = HeaderValue::from_static("frame-ancestors 'none'");

@@ -1,17 +1,12 @@
 //! The requirements for a PIN, and the page that changes it.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
-use tessera_texts::{msg, say};
 
 use super::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use super::form_error::{FormError, error_note};
 use super::layout::{PortalPage, Viewer};
-use crate::components::field;
+use crate::prelude::*;
 
 fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
     let language = viewer.language;

@@ -1,9 +1,6 @@
 //! The prompt for a second factor (a code, a passkey or approval on a phone), shared by sign-in and token verification.
 
-use maud::{Html, html};
 use serde_json::Value;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::reply::svg_uri;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::oidc::sign_in::Progress;
@@ -12,17 +9,15 @@ use tessera_core::decide::selfservice::pin_rule::PinRule;
 use tessera_core::decide::selfservice::verify_factor::{
     PollChallenges, VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep, responds_out_of_band,
 };
-use tessera_core::record::TokenType;
-use tessera_core::secret::SecretText;
 use tessera_core::token::Attribute;
-use tessera_texts::msg;
 
 use super::context::{PortalContext, form_error};
 use super::form_error::{FormError, error_note};
 use super::layout::Viewer;
 use super::pin;
-use crate::components::{authenticator, field, hidden_input, token, url_encode};
+use crate::components::{authenticator, token};
 use crate::flow::{Flow, with_query};
+use crate::prelude::*;
 
 pub(crate) struct OpenChallenge {
     transaction: String,

@@ -1,12 +1,11 @@
 //! Renders what a new token shows only once: its QR code or its recovery codes.
 
-use maud::{Html, html};
 use tessera_api_http::reply::svg_uri;
-use tessera_texts::msg;
 
 use super::layout::{Layout, PortalPage, Viewer};
 use super::second_factor::FactorForm;
-use crate::components::{Icon, authenticator, token};
+use crate::components::{authenticator, token};
+use crate::prelude::*;
 
 /// Renders the enrollment QR code of `url`. This is the only time that the code is shown.
 pub(crate) fn scan_page(

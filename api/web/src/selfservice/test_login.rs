@@ -3,22 +3,19 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use maud::html;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome, svg_uri};
+use tessera_api_http::reply::{ReplyOutcome, svg_uri};
 use tessera_core::decide::challenge::ChallengedToken;
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decide::selfservice::login_page::LoginPageInfo;
 use tessera_core::decide::selfservice::verify_factor::responds_out_of_band;
-use tessera_core::record::{ChallengeV1, Key, Record, TokenType};
-use tessera_core::secret::{SecretText, constant_time_eq};
+use tessera_core::record::{ChallengeV1, Key, Record};
+use tessera_core::secret::constant_time_eq;
 use tessera_core::state::StateRead as _;
-use tessera_texts::msg;
 
 use super::layout::{PortalLayout, PortalPage, Viewer};
-use crate::components::{Note, Tone, field, hidden_input, text, text_field};
+use crate::components::{text, text_field};
 use crate::flow::Flow;
+use crate::prelude::*;
 
 /// LinOTP's test pages. All but the first three ask for the PIN and issue a challenge.
 pub(crate) const PATHS: [&str; 8] = [

@@ -1,9 +1,5 @@
 //! `/selfservice/tokens/{serial}`: a sign-in method as its owner sees it, and its actions.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::selfservice::account::{ADDRESS_KEYS, OwnToken, mask_address};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::tokens::state::TokenState as State;
@@ -11,18 +7,18 @@ use tessera_core::decide::usage::limits::UnusableReason;
 use tessera_core::policy::catalogue::selfservice::{
     DELETE, DISABLE, ENABLE, RESET, SET_DESCRIPTION, SET_MOTP_PIN, UNASSIGN, VERIFY,
 };
-use tessera_core::record::{TokenType, token_info};
+use tessera_core::record::token_info;
 use tessera_core::token::device::is_app;
-use tessera_texts::{Language, msg, say};
 
 use super::context::{PortalContext, form_action, form_error, redirect_home};
 use super::form_error::{FormError, error_note};
 use super::layout::{Layout, PortalPage, Viewer};
 use super::second_factor::FactorForm;
+use crate::components::Timestamp;
 use crate::components::timestamp::format_timestamp;
 use crate::components::token::{TokenTypeLabel, state_badge};
-use crate::components::{Timestamp, field, url_encode};
 use crate::flow::Flow;
+use crate::prelude::*;
 
 impl PortalContext {
     pub(crate) fn token_card(&self, call: &Call, token: &OwnToken) -> TokenCard {

@@ -1,17 +1,13 @@
 //! Troubleshooting pages of the portal: disable a lost phone, move to a new phone and resync a token.
 
 use http::header::ORIGIN;
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, svg_uri};
+use tessera_api_http::reply::{ReplyOutcome, svg_uri};
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::change_token::{BlockTokens, Change, ChangeToken};
 use tessera_core::decide::selfservice::verify_factor::responds_out_of_band;
 use tessera_core::decide::tokens::state::TokenState as State;
 use tessera_core::policy::catalogue::selfservice::{DISABLE, RESYNC};
-use tessera_core::record::{SessionStage, TokenType};
-use tessera_texts::msg;
+use tessera_core::record::SessionStage;
 
 use super::context::{PortalContext, form_action, redirect_home, require_allowed};
 use super::enroll;
@@ -19,7 +15,7 @@ use super::form_error::{FormError, error_note};
 use super::layout::{Layout, PortalPage, Viewer};
 use super::second_factor::{self, can_drift};
 use super::token::TokenCard;
-use crate::components::{Icon, field, hidden_input, url_encode};
+use crate::prelude::*;
 
 impl PortalContext {
     pub(crate) fn may_resync(&self) -> bool {

@@ -1,17 +1,13 @@
 //! `/selfservice/try/{serial}`: tests a token, or completes its enrollment.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
+use tessera_api_http::reply::ReplyOutcome;
 use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decide::oidc::setup::FinishSetup;
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
-use tessera_core::record::{SessionStage, TokenType};
-use tessera_core::secret::SecretText;
+use tessera_core::record::SessionStage;
 use tessera_core::token::init::EnrollmentDetail;
-use tessera_texts::msg;
 
 use super::application_exit::proceed;
 use super::context::{PortalContext, form_action, form_error, redirect_home};
@@ -20,6 +16,7 @@ use super::layout::HOME;
 use super::second_factor::{FactorInput, Step, can_drift, is_unpaired, run_step};
 use super::setup_view::{before_application, recovery_codes, scan_page};
 use crate::flow::{Flow, NO_SESSION, OIDC_AUDIT_ACTION};
+use crate::prelude::*;
 
 pub(crate) const READY: &str = "/selfservice/ready";
 

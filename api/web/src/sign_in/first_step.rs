@@ -1,13 +1,9 @@
 //! The first step: a name and password, or a passkey alone.
 
 use http::StatusCode;
-use maud::{Html, html};
 use tessera_api_http::auth::session::{ScopedToken, claims_of};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::Area;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
+use tessera_api_http::reply::ReplyOutcome;
 use tessera_api_http::selfservice_cookie::UserCookie;
 use tessera_core::decide::admin_sign_in::{AdminPasskeySignIn, passkey_challenge};
 use tessera_core::decide::admins::mfa::{FirstFactor, SecondFactor, SecondFactorResult};
@@ -19,16 +15,13 @@ use tessera_core::decide::oidc::sign_in::OidcSignIn;
 use tessera_core::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
 use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFailure, SignInFields};
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::decision::Refusal;
-use tessera_core::record::{SessionStage, TokenType};
-use tessera_core::user::RealmName;
-use tessera_texts::{msg, say};
+use tessera_core::record::SessionStage;
 
 use super::second_step::{self, start_admin_session};
 use super::view::PasswordStep;
-use crate::components::url_encode;
 use crate::flow::{ADMIN_AUDIT_ACTION, Flow, OIDC_AUDIT_ACTION, PasswordProof, read_request};
 use crate::oidc::SignInView;
+use crate::prelude::*;
 use crate::selfservice::application_exit::{leave, proceed};
 use crate::selfservice::context::{PortalContext, next_url};
 use crate::selfservice::enroll;

@@ -1,13 +1,12 @@
 //! Selects the second factors that a page offers.
 
-use tessera_api_http::call::Call;
 use tessera_core::decide::selfservice::account::OwnToken;
 use tessera_core::decide::usage::limits::UnusableReason;
-use tessera_core::record::{SessionStage, TokenType};
-use tessera_texts::msg;
+use tessera_core::record::SessionStage;
 
 use super::view::MfaStep;
 use crate::flow::Flow;
+use crate::prelude::*;
 use crate::selfservice::context::PortalContext;
 use crate::selfservice::form_error::FormError;
 use crate::selfservice::second_factor::{self, FactorForm, FactorInput, OpenChallenge, can_drift};

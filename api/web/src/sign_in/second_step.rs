@@ -1,25 +1,20 @@
 //! The second step: the factor that follows a password, or that confirms a change.
 
 use http::StatusCode;
-use maud::html;
 use tessera_api_http::auth::jwt::Claims;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
+use tessera_api_http::reply::ReplyOutcome;
 use tessera_core::decide::oidc::authorize::ShowSignIn;
 use tessera_core::decide::oidc::browser::BrowserSessions;
 use tessera_core::decide::oidc::request::BrowserRequest;
 use tessera_core::decide::oidc::sign_in::Progress;
 use tessera_core::decide::selfservice::verify_factor::VerifyPurpose;
-use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
-use tessera_texts::msg;
 
 use super::methods::{has_method, mfa_step};
 use super::view::MfaStep;
-use crate::components::url_encode;
 use crate::flow::{Flow, NO_SESSION, oidc_url, with_query};
 use crate::oidc::{SignInView, not_pending};
+use crate::prelude::*;
 use crate::selfservice::application_exit::{leave, proceed};
 use crate::selfservice::context::{PortalContext, find_token, form_action, next_url, public_page};
 use crate::selfservice::enroll;

@@ -2,14 +2,11 @@
 
 use http::StatusCode;
 use http::header::{HeaderName, LOCATION};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, ReplyOutcome, see_other};
-use tessera_core::decision::Refusal;
+use tessera_api_http::reply::ReplyOutcome;
 
 use super::second_step;
-use crate::components::url_encode;
 use crate::flow::{Flow, oidc_url, read_request, with_query};
+use crate::prelude::*;
 use crate::selfservice::{enroll, verify_token};
 
 /// Tells the script that updates a page in place where to go instead. It cannot follow a redirect to another site.

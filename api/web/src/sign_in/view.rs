@@ -1,11 +1,10 @@
 //! Renders the two steps of a sign-in.
 
-use maud::{Html, html};
 use serde_json::json;
 use tessera_core::decide::login::passkey::PasskeyChallenge;
-use tessera_texts::{msg, say};
 
-use crate::components::{Icon, field, hidden_input, select_field};
+use crate::components::select_field;
+use crate::prelude::*;
 use crate::selfservice::form_error::{FormError, error_note};
 use crate::selfservice::layout::{HOME, PortalPage, Viewer, invitation_note};
 use crate::selfservice::second_factor::{FactorForm, passkey_errors};

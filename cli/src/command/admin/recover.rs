@@ -1,15 +1,11 @@
 //! `tessera admin recover`: gets an Owner back in, with a node's own files instead of a session.
 
-use std::path::PathBuf;
-
-use clap::Args;
-use serde_json::json;
 use tessera_core::decide::admins::recovery::{RecoverAdmin, RecoveredAdmin};
 use tessera_node::NodeConfig;
 use tessera_node::recovery::admin_recovery;
 
 use super::{NewPassword, format_date};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Args, Debug)]
 #[command(

@@ -1,15 +1,11 @@
 //! `tessera admin role`: the roles of administrators, directory groups and API keys.
 
-use clap::Subcommand;
-use serde_json::Value;
-use tessera_client::{
-    Client, ClientError, ListRoles, RemoveRole, RoleAssignment, RoleHolder, SetRole, TokenLink,
-};
+use tessera_client::{ListRoles, RemoveRole, RoleAssignment, RoleHolder, SetRole, TokenLink};
 
+use crate::command::prelude::*;
 use crate::command::side_request;
 use crate::command::timestamp::format_seconds;
 use crate::command::what_changed::{self, Snapshot};
-use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RoleCommand {

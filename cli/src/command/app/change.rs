@@ -1,16 +1,14 @@
 //! `tessera app add`, `set` and `remove`, which show their impact before they save.
 
-use clap::Args;
-use serde_json::json;
-use tessera_client::{Client, GroupChoice, RemoveApplication, SavedApplication, Secret, SetApplication};
+use tessera_client::{GroupChoice, RemoveApplication, SavedApplication, SetApplication};
 use tessera_core::record::ApplicationKind;
 
 use super::show::{oidc_fields, summary};
+use crate::command::prelude::*;
 use crate::command::prompt::Confirmation;
 use crate::command::radius::read_shared_secret;
 use crate::command::what_changed;
 use crate::impact;
-use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
 pub(crate) struct Add {

@@ -1,13 +1,10 @@
 //! `tessera app list` and `tessera app show`.
 
-use anyhow::Context as _;
-use tessera_client::{
-    Application, ApplicationPolicy, ApplicationStatus, Client, ListApplications, OtherClients,
-};
+use tessera_client::{Application, ApplicationPolicy, ApplicationStatus, ListApplications, OtherClients};
 use tessera_core::record::FirstFactor;
 use tessera_core::time::UnixMillis;
 
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 /// Returns the application, and the reason if its logins could not be read.
 pub(super) async fn find(client: &Client, name: &str) -> anyhow::Result<(ApplicationStatus, Option<String>)> {

@@ -2,19 +2,14 @@
 
 use std::fs::File;
 use std::io::{BufWriter, Write as _};
-use std::path::PathBuf;
 
-use anyhow::Context as _;
-use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
-use serde_json::{Value, json};
-use tessera_client::{AuditQuery, AuditRecord, Client, ClientError, Download};
+use tessera_client::{AuditQuery, AuditRecord, Download};
 use tessera_core::audit::GenericAuditRow;
 use tessera_core::audit::login_method::LoginMethod;
 
+use crate::command::prelude::*;
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
-use crate::exit::usage;
-use crate::output::{self, Format};
 
 const DAY_SECONDS: u64 = 86_400;
 

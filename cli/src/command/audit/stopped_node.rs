@@ -3,21 +3,18 @@
 use std::fs::File;
 use std::io::{BufWriter, Write as _};
 use std::ops::RangeInclusive;
-use std::path::Path;
 
-use anyhow::Context as _;
 use data_encoding::HEXLOWER;
-use serde_json::{Value, json};
 use tessera_node::NodeConfig;
 use tessera_node::recovery::stopped_node::{ExportLine, StoppedNode};
 
 use super::Audit;
 use super::search::Export;
 use crate::command::backup::{display_time, format_rfc3339};
+use crate::command::prelude::*;
 use crate::command::server::restrict_umask;
 use crate::command::timestamp::now;
 use crate::exit::CheckIncomplete;
-use crate::output::{self, Format};
 
 pub(super) fn run(command: &Audit, config: &Path, format: Format) -> anyhow::Result<()> {
     restrict_umask();

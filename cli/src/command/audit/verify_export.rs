@@ -2,9 +2,7 @@
 
 use std::fs::File;
 use std::io::BufReader;
-use std::path::Path;
 
-use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use tessera_core::audit::AuditLogRow;
 use tessera_core::audit::signature::SealV1;
@@ -13,9 +11,9 @@ use tessera_node::audit::ExportVerifier;
 use tessera_node::audit::signing::PublicKey;
 use tessera_node::store::AuditLogHead;
 
+use crate::command::prelude::*;
 use crate::command::prompt;
 use crate::input;
-use crate::output::{self, Format};
 
 /// The error for an unsigned export. Anyone can recompute the hashes, so an unsigned chain proves nothing.
 const UNSIGNED_ERROR: &str =

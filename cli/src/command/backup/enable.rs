@@ -1,9 +1,5 @@
 //! `tessera backup enable`: sets up scheduled backups on this machine.
 
-use std::path::{Path, PathBuf};
-
-use clap::Args;
-use serde_json::json;
 use tessera_client::{CreateApiKey, RevokeApiKey};
 use tessera_core::decide::admins::api_key::BACKUP_SCOPE;
 use tessera_core::decide::cluster::backup_jobs::BackupJob;
@@ -13,7 +9,7 @@ use tessera_node::backup::BackupKey;
 use super::job::{API_KEY_FILE, BACKUP_KEY_FILE, CA_FILE, JOB_FILE, Job};
 use super::units::{self, Account, TIMER};
 use crate::command::connection::Connection;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 const DEFAULT_DIRECTORY: &str = "/var/backups/tessera";
 const DEFAULT_KEEP: u32 = 14;

@@ -1,12 +1,10 @@
 //! The settings of the scheduled backup, written by `tessera backup enable` and read by `tessera backup run`.
 
-use std::path::{Path, PathBuf};
-
-use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use tessera_node::keys::secret_file;
 
 use crate::command::connection::Connection;
+use crate::command::prelude::*;
 
 pub(super) const JOB_FILE: &str = "/etc/tessera-backup/job.json";
 pub(crate) const BACKUP_KEY_FILE: &str = "/etc/tessera-backup/backup.key";

@@ -2,14 +2,12 @@
 
 use std::fs::{self, DirEntry};
 use std::io;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
 
-use anyhow::Context as _;
 use tessera_core::time::UnixMillis;
 use tessera_node::backup::{self, BackupSecret};
 
-use crate::{exit, output};
+use crate::command::prelude::*;
+use crate::exit;
 
 /// The suffix of a backup that is still being written.
 const PARTIAL_SUFFIX: &str = ".part";

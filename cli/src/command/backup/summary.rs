@@ -1,13 +1,10 @@
 //! The summary printed by `tessera backup create` and `verify`.
 
-use std::path::Path;
-
-use serde_json::{Value, json};
 use tessera_node::backup::{BackupContents, KeyReport};
 use tessera_node::keys::key_wrap::WrapMethod;
 
 use super::{display_time, format_rfc3339};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 pub(super) fn show(format: Format, path: &Path, content: &BackupContents) -> anyhow::Result<()> {
     output::print_results(format, as_text(path, content), &as_json(path, content))

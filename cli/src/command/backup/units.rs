@@ -3,11 +3,11 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::Context as _;
 use tessera_node::keys::secret_file;
+
+use crate::command::prelude::*;
 
 const USER: &str = "tessera-backup";
 const SERVICE: &str = "tessera-backup.service";

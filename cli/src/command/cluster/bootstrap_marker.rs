@@ -11,17 +11,13 @@
 //! nonce is deleted and no machine can bootstrap again. If the volume is lost between the two steps, an operator has to
 //! delete the marker. The error message explains how. This is safe, because no data exists yet at that point.
 
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-
-use anyhow::Context as _;
 use reqwest::redirect::Policy;
 use reqwest::{Method, StatusCode};
-use serde_json::{Value, json};
 use tessera_node::keys::secret_file;
 use tokio::time::Instant;
 
-use crate::{exit, output, private_file};
+use crate::command::prelude::*;
+use crate::{exit, private_file};
 
 /// The directory with the pod's service account credentials.
 const SERVICE_ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";

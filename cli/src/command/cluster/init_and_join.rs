@@ -1,21 +1,14 @@
 //! `tessera cluster init` and `join`: tell a node with an empty data directory to bootstrap or join a
 //! cluster.
 
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-
-use anyhow::Context as _;
-use clap::Args;
-use serde_json::json;
 use tessera_client::NodeHealth;
 use tessera_node::NodeConfig;
 use tessera_node::membership::start_request::{self, StartRequest};
 
 use super::progress::{self, Poll};
 use crate::command::connection::Connection;
+use crate::command::prelude::*;
 use crate::command::{prompt, server};
-use crate::exit::usage;
-use crate::output;
 
 /// Default time to wait for the node, in seconds.
 const WAIT_SECONDS: u64 = 600;

@@ -1,14 +1,10 @@
 //! `tessera cluster token` and `tessera cluster replace`.
 
-use std::time::Duration;
-
-use clap::Args;
-use serde_json::json;
-use tessera_client::{Client, IssueJoinToken, JoinToken};
+use tessera_client::{IssueJoinToken, JoinToken};
 
 use super::progress::{self, Poll, quorum_summary};
 use crate::command::backup_reminder;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 /// Default join token lifetime for `replace`, in seconds. The command also waits this long for the new node.
 const REPLACE_TOKEN_LIFETIME_SECONDS: u64 = 3600;

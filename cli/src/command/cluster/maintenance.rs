@@ -1,16 +1,14 @@
 //! `tessera cluster compare` and `snapshot`: check that all nodes hold the same state, and take snapshots of it.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use clap::Args;
-use serde_json::json;
 use tessera_client::{ClusterStatus, CompareStates, NodeStatus, StateComparison, TakeSnapshot};
 
 use super::progress::{self, Poll};
 use crate::command::connection::Connection;
+use crate::command::prelude::*;
 use crate::exit::CheckIncomplete;
-use crate::output::{self, DIGEST_CHARS};
+use crate::output::DIGEST_CHARS;
 
 pub(super) async fn compare(connection: &Connection) -> anyhow::Result<()> {
     let admin = connection.connect().await?;

@@ -1,12 +1,10 @@
 //! Polling for the completion of a cluster change, with progress messages.
 
-use std::time::Duration;
-
-use tessera_client::{Client, ClusterStatus};
+use tessera_client::ClusterStatus;
 use tokio::time::{Instant, sleep};
 
+use crate::command::prelude::*;
 use crate::exit::is_transient;
-use crate::output;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 

@@ -4,13 +4,7 @@
 //! server does not need: the CA's private key and administrator credentials. On an existing member it only
 //! renews the certificate.
 
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-
-use anyhow::Context as _;
-use clap::Args;
-use serde_json::json;
-use tessera_client::{ClientError, IssueJoinToken, JoinToken};
+use tessera_client::{IssueJoinToken, JoinToken};
 use tessera_node::backup::{BackupKey, BackupSecret, RestoreOptions};
 use tessera_node::keys::secret_file;
 use tessera_node::membership::start_request::{self, StartRequest};
@@ -24,10 +18,10 @@ use super::shrink::fetch_status;
 use crate::command::backup::SkipOptions;
 use crate::command::cert::read_ca;
 use crate::command::connection::Connection;
+use crate::command::prelude::*;
 use crate::command::server::restrict_umask;
 use crate::command::timestamp::now;
-use crate::exit::{self, usage};
-use crate::output;
+use crate::exit;
 
 /// Pause between attempts to find the cluster.
 const RETRY_DELAY: Duration = Duration::from_secs(1);

@@ -1,12 +1,8 @@
 //! `tessera cluster recover`.
 
 use std::ops::RangeInclusive;
-use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
-use clap::Args;
-use serde_json::json;
-use tessera_client::{IssuedSetupToken, Secret};
+use tessera_client::IssuedSetupToken;
 use tessera_core::decide::cluster::node_registry::NodeInvitation;
 use tessera_core::decide::cluster::recover::InvitationKind;
 use tessera_node::NodeConfig;
@@ -14,13 +10,12 @@ use tessera_node::membership::setup_token::SetupToken;
 use tessera_node::recovery::stopped_node::{Recovery, StoppedNode, invitation_kind};
 
 use crate::command::backup::{LATER_SEEDS_WARNING, SkipOptions, display_time, format_rfc3339};
+use crate::command::prelude::*;
 use crate::command::prompt;
 use crate::command::server::restrict_umask;
 use crate::command::setup::service;
 use crate::command::setup::token::WARNING;
 use crate::command::timestamp::now;
-use crate::exit::usage;
-use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
 pub(crate) struct Recover {

@@ -1,20 +1,15 @@
 //! `tessera cluster remove`, `leave` and `transfer-leadership`.
 
 use std::fmt::Display;
-use std::time::Duration;
 
-use anyhow::Context as _;
-use clap::Args;
-use serde_json::json;
-use tessera_client::{Client, ClientError, ClusterStatus, LeaveCluster, RemoveNode};
+use tessera_client::{ClusterStatus, LeaveCluster, RemoveNode};
 use tokio::time::{Instant, sleep};
 
 use super::progress::{self, Poll, quorum_summary};
 use crate::command::backup_reminder;
 use crate::command::connection::Connection;
+use crate::command::prelude::*;
 use crate::command::prompt::Confirmation;
-use crate::exit::usage;
-use crate::output::{self, Format};
 
 /// Default time to wait for a change, in seconds.
 pub(super) const WAIT_SECONDS: u64 = 120;

@@ -1,19 +1,15 @@
 //! `tessera cluster shrink`: remove surplus members one at a time.
 
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-
 use anyhow::ensure;
-use clap::Args;
-use serde_json::json;
 use tessera_client::{ClusterStatus, LeaveCluster, NodeStatus, RemoveNode};
 use tokio::time::{Instant, sleep};
 
 use super::progress::quorum_summary;
 use super::remove_and_transfer::{WAIT_SECONDS, retry_until_leader, wait_for_removal};
 use crate::command::connection::{AdminClient, Connection};
+use crate::command::prelude::*;
 use crate::command::prompt::Confirmation;
-use crate::{exit, output};
+use crate::exit;
 
 /// A cluster that is unreachable for this long is considered down.
 const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(15);

@@ -1,12 +1,10 @@
 //! `tessera cluster status`.
 
-use clap::Args;
-use serde_json::{Value, json};
-use tessera_client::{Client, ClusterStatus, NodeStatus};
+use tessera_client::{ClusterStatus, NodeStatus};
 
 use super::maintenance;
 use super::progress::quorum_summary;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Args, Debug)]
 pub(crate) struct Status {

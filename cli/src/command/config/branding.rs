@@ -2,19 +2,15 @@
 
 use std::fs::File;
 use std::io::Read as _;
-use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
-use clap::Args;
-use serde_json::json;
-use tessera_client::{Client, Method};
+use tessera_client::Method;
 use tessera_core::settings::branding::LOGO_KEY;
 use tessera_core::settings::branding::logo::Logo;
 use tessera_core::settings::branding::mail::{MailKind, MailPart, MailTemplate};
 use tessera_core::text::charset::decode_text;
 
+use crate::command::prelude::*;
 use crate::command::what_changed;
-use crate::output::{self, Format};
 
 /// Maximum number of bytes to read from a file. This exceeds the size limits for logos and templates, so a truncated
 /// file is always rejected as too large.

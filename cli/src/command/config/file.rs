@@ -2,12 +2,10 @@
 
 use std::fs::File;
 use std::io::{Read, Write as _};
-use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow, bail, ensure};
-use clap::Args;
-use serde_json::{Number, Value};
-use tessera_client::{ApplyConfig, Client, ExportConfig};
+use anyhow::{anyhow, bail, ensure};
+use serde_json::Number;
+use tessera_client::{ApplyConfig, ExportConfig};
 use tessera_core::decide::system::policy::SIGN_IN_WARNING;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::user_input::trim_secret_line;
@@ -15,9 +13,9 @@ use toml::de::{DeTable, DeValue};
 use toml_writer::ToTomlKey as _;
 
 use super::history::print_report;
+use crate::command::prelude::*;
 use crate::command::prompt;
 use crate::input;
-use crate::output::{self, Format};
 
 /// Twice the server's limit, to allow for UTF-16.
 const FILE_BYTES_MAX: usize = 4 * 1024 * 1024;

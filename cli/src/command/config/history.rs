@@ -1,15 +1,14 @@
 //! `tessera config history`, `diff` and `rollback`, and the report that `apply` shares with them.
 
-use clap::Args;
 use tessera_client::{
-    ChangeOptions, Client, ConfigChange, ConfigReport, DiffConfig, GetConfigHistory, RollbackConfig,
+    ChangeOptions, ConfigChange, ConfigReport, DiffConfig, GetConfigHistory, RollbackConfig,
 };
 
+use crate::command::prelude::*;
 use crate::command::prompt::Confirmation;
 use crate::command::timestamp::{format_for_output, format_seconds};
 use crate::command::what_changed::diff_lines;
 use crate::impact;
-use crate::output::{self, Format};
 
 pub(super) async fn list(request: &GetConfigHistory, client: &Client, format: Format) -> anyhow::Result<()> {
     let history = client.run(request).await?;

@@ -1,13 +1,12 @@
 //! Connects to the node on this machine, so that root needs neither `--url` nor `--ca` there.
 
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use tessera_node::NodeConfig;
 
 use super::Connection;
+use crate::command::prelude::*;
 use crate::command::prompt;
-use crate::output;
 
 const CONFIG_FILE: &str = "/etc/tessera/node.toml";
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);

@@ -5,16 +5,14 @@ use std::fs;
 use std::io::ErrorKind;
 use std::net::{TcpListener, UdpSocket};
 use std::num::NonZero;
-use std::path::{Path, PathBuf};
 use std::thread::available_parallelism;
 
-use anyhow::Context as _;
-use clap::Args;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use tessera_core::text::shell::shell_quote;
 use tessera_node::certificates;
 use tessera_node::keys::{ClusterKeys, entropy, secret_file};
+
+use crate::command::prelude::*;
 
 /// The administrator's login in a development cluster.
 pub(super) const ADMIN: &str = "admin";

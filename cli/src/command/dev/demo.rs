@@ -2,15 +2,15 @@
 
 use std::fs;
 
-use anyhow::Context as _;
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
-use tessera_client::{Client, InitRequest, Policy, Secret, ShowRequest, UserRef, passwd_resolver_spec};
+use tessera_client::{InitRequest, Policy, ShowRequest, UserRef, passwd_resolver_spec};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 use tessera_node::keys::entropy;
 
 use super::data_dir::{ADMIN, DemoSeeds, DevDir, random_password};
 use super::demo_company::{self, HELPDESK, NEW_USER, PIN};
+use crate::command::prelude::*;
 
 const REALM: &str = "demo";
 const RESOLVER: &str = "demo";

@@ -5,11 +5,10 @@
 
 use std::time::SystemTime;
 
-use anyhow::Context as _;
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use tessera_client::{
-    AddAdmin, CheckRequest, Client, ListAdmins, ListApplications, Method, OidcChange, Policy, PolicyFilter,
-    RemoveApplication, RoleName, Secret, SetAdminPassword, SetApplication, SetSelfEnrollment,
+    AddAdmin, CheckRequest, ListAdmins, ListApplications, Method, OidcChange, Policy, PolicyFilter,
+    RemoveApplication, RoleName, SetAdminPassword, SetApplication, SetSelfEnrollment,
 };
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
@@ -20,6 +19,7 @@ use tokio::task::JoinSet;
 use super::data_dir::DevDir;
 use super::demo_directory::{self, Employee};
 use super::demo_intranet::{CLIENT_ID as INTRANET, REDIRECT_URI};
+use crate::command::prelude::*;
 
 const VPN: &str = "demo-vpn";
 const SSH: &str = "demo-ssh";

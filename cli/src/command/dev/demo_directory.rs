@@ -1,13 +1,11 @@
 //! The demo company's directory. It is an SQLite table, because no other resolver has groups without a server.
 
-use std::path::Path;
-
-use serde_json::json;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{Connection as _, SqliteConnection};
-use tessera_client::Client;
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver::resolver_name::{spec, type_name};
+
+use crate::command::prelude::*;
 
 /// The hash of the password `demo`.
 const PASSWORD_HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";

@@ -1,16 +1,12 @@
 //! The subcommands of `tessera key` that work on a local key file.
 
-use std::path::{Path, PathBuf};
-
-use clap::{Args, Subcommand};
 use data_encoding::HEXLOWER;
-use serde_json::json;
 use tessera_core::secret::KeyId;
 use tessera_node::keys::key_wrap::WrapMethod;
 use tessera_node::keys::{ClusterKeys, StoredKeys};
 
 use crate::command::key_wrap::{self, WrapOptions};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum FileCommand {

@@ -1,19 +1,14 @@
 //! `tessera migrate back`.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
-use anyhow::Context as _;
-use clap::Args;
-use serde_json::json;
-use tessera_client::Client;
 use tessera_client::migration::{TokenChange, TokenOrigin};
 use tessera_core::decide::migration::source::SourceToken;
 
 use super::batches;
 use super::clients::{self, APPLICATION};
 use super::source::Source;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 #[derive(Args, Debug)]
 pub(crate) struct Back {

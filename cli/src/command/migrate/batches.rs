@@ -2,17 +2,16 @@
 //! server, or can no longer be updated.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
+use tessera_client::TokenSelector;
 use tessera_client::migration::{ListMigrationChanges, TokenChange, TokenOrigin};
-use tessera_client::{Client, ClientError, TokenSelector};
 use tessera_core::decide::migration::source::SourceToken;
 use tessera_migrate::Plan;
 use tessera_migrate::report::{Direction, Kind, Logins};
 
 use super::earlier_runs::{EarlierRuns, Removed};
+use crate::command::prelude::*;
 use crate::exit::is_transient;
-use crate::output;
 
 /// Each batch is one transaction. Small batches keep the delay for concurrent logins short.
 const BATCH_LEN: usize = 200;

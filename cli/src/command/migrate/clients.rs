@@ -3,16 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::Context as _;
-use clap::Args;
-use tessera_client::{
-    Application, Client, ClientError, ListApplications, Policy, PolicyFilter, SetApplication,
-};
+use tessera_client::{Application, ListApplications, Policy, PolicyFilter, SetApplication};
 use tessera_core::decide::system_enrollment::PORTAL_POLICY;
 use tessera_core::record::ApplicationKind;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_migrate::report::{Direction, Kind, Logins};
 use tessera_migrate::{IpNet, Location, Plan, parse_network, recent_clients};
+
+use crate::command::prelude::*;
 
 pub(super) const APPLICATION: &str = "migrated";
 /// More addresses than this are those of users, behind a gateway or proxy.

@@ -2,15 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::json;
-use tessera_client::Client;
 use tessera_client::migration::{CompareTokens, ComparisonState};
 use tessera_core::decide::migration::fields::Field;
 use tessera_migrate::report::{Kind, Outcome};
 
 use super::source::Source;
 use super::{batches, conflicts, transfer};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 const NOT_COMPARED: [&str; 3] = ["users", "secrets in the configuration", "logins"];
 

@@ -1,12 +1,13 @@
 //! Writes resolvers, realms, providers and settings.
 
-use anyhow::Context as _;
 use tessera_client::migration::MigrateAdmins;
-use tessera_client::{Client, ClientError, ErrorKind, ImportedUsers};
+use tessera_client::{ErrorKind, ImportedUsers};
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, type_name};
 use tessera_migrate::Plan;
 use tessera_migrate::plan::{ManagedUsers, ResolverDefinition};
 use tessera_migrate::report::{Direction, Kind, Logins, Report};
+
+use crate::command::prelude::*;
 
 pub(super) async fn import_users(
     client: &Client,

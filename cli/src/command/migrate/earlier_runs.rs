@@ -4,9 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context as _;
 use tessera_client::migration::TokenChange;
-use tessera_client::{Client, ClientError, ListAdmins, Policy, PolicyFilter, ProviderType};
+use tessera_client::{ListAdmins, Policy, PolicyFilter, ProviderType};
 use tessera_core::decide::migration::fields::Field;
 use tessera_core::policy::condition::user::with_resolver_renamed;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
@@ -15,6 +14,7 @@ use tessera_migrate::plan::ResolverDefinition;
 use tessera_migrate::report::{Kind, Report};
 
 use super::configuration::report_difference;
+use crate::command::prelude::*;
 
 /// The setting that stores [`EarlierRuns::migrated`] as JSON.
 const SETTING: &str = "MigratedConfiguration";

@@ -3,10 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::{Value, json};
-use tessera_client::{
-    ApplyConfig, ChangeOptions, Client, ClientError, NewProvider, ResolverCheck, ResolverReport,
-};
+use tessera_client::{ApplyConfig, ChangeOptions, NewProvider, ResolverCheck, ResolverReport};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, type_name};
@@ -16,6 +13,7 @@ use tessera_migrate::plan::{ResolverDefinition, is_key_pair_setting};
 use tessera_migrate::report::{Direction, Entry, Kind, Logins, Report};
 
 use super::configuration::{import_users, report_difference, split_rejection};
+use crate::command::prelude::*;
 use crate::command::timestamp;
 
 /// The problems that stop a run, whatever `--accept` says.

@@ -1,17 +1,13 @@
 //! The options that locate the old database and its key file.
 
-use std::path::PathBuf;
-
 use anyhow::ensure;
-use clap::Args;
-use tessera_client::Secret;
 use tessera_core::local_host::is_local;
 use tessera_core::secret::url_password::with_masked_password;
 use tessera_migrate::{KeyFile, Location, MigrationError, Plan, ServerConfig};
 
 use crate::command::connection::Connection;
+use crate::command::prelude::*;
 use crate::command::prompt;
-use crate::exit::usage;
 
 #[derive(Args, Debug)]
 pub(crate) struct Source {

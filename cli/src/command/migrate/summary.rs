@@ -1,15 +1,13 @@
 //! Prints the most important parts of the report.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
-use serde_json::{Value, json};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_migrate::Plan;
 use tessera_migrate::report::{Effect, Entry, Kind, Outcome, Report};
 
 use super::earlier_runs::{EarlierRuns, item};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 /// Only tokens are cut off, so that thousands of them cannot hide a warning about the configuration.
 const LISTED_TOKENS_MAX: usize = 30;

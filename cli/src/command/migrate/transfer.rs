@@ -3,15 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::BufWriter;
-use std::path::PathBuf;
 
-use anyhow::{Context as _, bail};
-use clap::Args;
+use anyhow::bail;
 use tessera_client::migration::{
     GetMigrationStatus, MigrateAdmins, MigratePolicies, MigrateTokens, MigrationOutcome, MigrationResult,
     RecordAuditExport,
 };
-use tessera_client::{Client, Policy, PolicyFilter, ShowRequest};
+use tessera_client::{Policy, PolicyFilter, ShowRequest};
 use tessera_core::record::CREDENTIAL_ID;
 use tessera_core::text::shell::shell_quote;
 use tessera_migrate::report::{Acceptance, Direction, Entry, Kind, Logins};
@@ -23,7 +21,7 @@ use super::preflight::{self, Blockers};
 use super::source::Source;
 use super::summary::{self, Pending, TokenCounts};
 use super::{batches, configuration, conflicts};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 const LISTED_LOSSES_MAX: usize = 30;
 /// The most administrators that the server takes in one call.

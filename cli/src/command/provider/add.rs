@@ -1,12 +1,9 @@
 //! `tessera provider add`: build a provider from flags, defaults and interactive prompts.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 
-use anyhow::Context as _;
-use clap::{Args, ValueEnum};
-use serde_json::{Value, json};
-use tessera_client::{Client, NewProvider, ProviderType, Secret};
+use clap::ValueEnum;
+use tessera_client::{NewProvider, ProviderType};
 use tessera_core::configuration::fields::provider::{
     OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_URL, Settings, fields, supported_fields,
 };
@@ -15,11 +12,10 @@ use tessera_core::configuration::fields::{Field, FieldType, Presence, Role, by_k
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 
+use crate::command::prelude::*;
 use crate::command::prompt::{self, value_or_prompt};
 use crate::command::test_first::TestFirst;
 use crate::command::what_changed;
-use crate::exit::usage;
-use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
   tessera provider add

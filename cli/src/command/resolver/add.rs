@@ -1,12 +1,7 @@
 //! `tessera resolver add`: build a resolver from flags and interactive prompts.
 
-use std::path::PathBuf;
-
-use anyhow::Context as _;
-use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use serde_json::json;
-use tessera_client::{Client, ClientError, ResolverDetail, Secret};
+use tessera_client::ResolverDetail;
 use tessera_core::configuration::fields::resolver_type::{Parameters, ResolverType, parse_mapping};
 use tessera_core::configuration::fields::transport::SQL_OPTIONS;
 use tessera_core::configuration::fields::{Field, Presence, Role, by_key, by_role, resolver};
@@ -14,10 +9,9 @@ use tessera_core::record::ResolverKind;
 use tessera_core::resolver::resolver_name::{kind_named, type_name};
 
 use super::Draft;
+use crate::command::prelude::*;
 use crate::command::prompt::{self, value_or_prompt};
 use crate::command::test_first::TestFirst;
-use crate::exit::usage;
-use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
   tessera resolver add

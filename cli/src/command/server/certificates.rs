@@ -3,15 +3,14 @@
 //! The files are polled and compared by content, so it does not matter whether they are overwritten, renamed or
 //! switched by a symbolic link.
 
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use tessera_api::{Pem, Tls};
 use tessera_node::certificates::{self, ServerTls};
 use tessera_node::{Node, NodeConfig};
 use tokio::task::spawn_blocking;
 
+use crate::command::prelude::*;
 use crate::command::timestamp::now;
 use crate::exit;
 

@@ -1,7 +1,5 @@
 //! `tessera setup` on the first machine, which asks for the first administrator.
 
-use anyhow::Context as _;
-use clap::Args;
 use tessera_client::IssuedSetupToken;
 use tessera_core::decide::admins::local_accounts::{validate_admin_login, validate_password};
 use tessera_core::decision::facts::{Administrator, Caller};
@@ -18,9 +16,8 @@ use super::installation::Installation;
 use super::interruption::InterruptSignals;
 use super::machine::MachineOptions;
 use crate::command::connection::{self, Connection};
+use crate::command::prelude::*;
 use crate::command::prompt;
-use crate::exit::usage;
-use crate::output;
 
 #[derive(Args, Debug)]
 pub(super) struct Create {

@@ -1,9 +1,5 @@
 //! The final setup steps on every machine: start the service, print the next steps, and run the `doctor` checks.
 
-use std::path::{Path, PathBuf};
-
-use anyhow::Context as _;
-use serde_json::json;
 use tessera_client::IssuedSetupToken;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::secret::SecretText;
@@ -14,10 +10,10 @@ use super::service;
 use super::token::WARNING;
 use crate::command::backup::{BACKUP_KEY_FILE, Enable};
 use crate::command::connection::Connection;
+use crate::command::prelude::*;
 use crate::command::session_file::{self, SavedSession};
 use crate::command::{doctor, doctor_file};
 use crate::exit;
-use crate::output::{self, Format};
 
 pub(super) const ADMIN: &str = "admin";
 

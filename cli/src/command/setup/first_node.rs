@@ -1,10 +1,9 @@
 //! The steps that a new cluster and a restored one share.
 
 use std::net::Ipv4Addr;
-use std::time::Duration;
 
-use clap::{Args, value_parser};
-use tessera_client::{IssuedSetupToken, Secret};
+use clap::value_parser;
+use tessera_client::IssuedSetupToken;
 use tessera_core::decide::cluster::node_registry::nodes;
 use tessera_core::decide::cluster::setup_token::IssueSetupTokenAsOperator;
 use tessera_core::decision::facts::Caller;
@@ -17,6 +16,7 @@ use tessera_node::{Node, NodeConfig};
 use super::installation::ClusterSettings;
 use super::interruption::InterruptSignals;
 use super::machine::{HOST_PROMPT, Machine, MachineOptions, RADIUS_PORT, parse_host};
+use crate::command::prelude::*;
 use crate::command::prompt;
 
 pub(super) const INVITE_ACTION: &str = "admins/setup-token";

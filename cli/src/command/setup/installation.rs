@@ -3,11 +3,8 @@
 use std::fs::{self, Permissions};
 use std::io;
 use std::os::unix::fs::{PermissionsExt as _, lchown};
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::Context as _;
-use serde_json::json;
 use tessera_node::NodeConfig;
 use tessera_node::certificates::IssuedCertificate;
 use tessera_node::config::{key_wrap_section, wildcard_address};
@@ -15,6 +12,7 @@ use tessera_node::jobs::certificate_renewal;
 use tessera_node::keys::{StoredKeys, secret_file};
 
 use super::machine::{CLUSTER_PORT, HTTP_PORT, Machine, MachineOptions};
+use crate::command::prelude::*;
 
 const CONFIG_FILE: &str = "node.toml";
 const SERVICE_USER: &str = "tessera";

@@ -1,11 +1,8 @@
 //! `tessera setup join`.
 
 use std::net::{IpAddr, SocketAddr, TcpStream, ToSocketAddrs as _};
-use std::time::Duration;
 
-use anyhow::Context as _;
-use clap::Args;
-use tessera_client::{ClusterNames, RedeemSetupToken, Secret};
+use tessera_client::{ClusterNames, RedeemSetupToken};
 use tessera_node::certificates::IssuedCertificate;
 use tessera_node::keys::key_wrap::KeyWrap;
 use tessera_node::keys::{ClusterKeys, StoredKeys};
@@ -21,9 +18,8 @@ use super::machine::{
 use super::own_name::LocalNames;
 use super::pinned_client::PinnedClient;
 use crate::command::connection::Connection;
+use crate::command::prelude::*;
 use crate::command::prompt;
-use crate::exit::usage;
-use crate::output;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::net::{TcpListener, ToSocketAddrs as _, UdpSocket};
-use std::path::PathBuf;
 
-use anyhow::Context as _;
-use clap::{Args, value_parser};
+use clap::value_parser;
 use tessera_node::certificates::{self, ServerTls};
 use tessera_node::config::wildcard_address;
 use tessera_node::keys::key_wrap::KeyWrap;
 
+use crate::command::prelude::*;
 use crate::command::{key_wrap, prompt};
 use crate::exit::UsageError;
 

@@ -4,16 +4,15 @@
 //! even if it serves a different certificate to browsers.
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
-use anyhow::Context as _;
 use reqwest::{ClientBuilder, RequestBuilder};
 use serde::de::DeserializeOwned;
-use serde_json::Value;
-use tessera_client::{ClientError, GetSetupInfo, Operation, SetupInfo, tls_config};
+use tessera_client::{GetSetupInfo, Operation, SetupInfo, tls_config};
 use tessera_node::certificates;
 use tessera_node::membership::setup_token::SetupToken;
 use zeroize::Zeroizing;
+
+use crate::command::prelude::*;
 
 /// Request timeout. It exceeds the longest commit timeout, so that the client does not give up on a slow cluster after
 /// its single-use setup token has been consumed.

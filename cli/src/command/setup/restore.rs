@@ -1,9 +1,5 @@
 //! `tessera setup restore`.
 
-use std::path::{Path, PathBuf};
-
-use anyhow::Context as _;
-use clap::Args;
 use tessera_core::decision::facts::Caller;
 use tessera_node::NodeConfig;
 use tessera_node::backup::{self, BackupSecret, RestoreReport};
@@ -19,10 +15,9 @@ use super::interruption::InterruptSignals;
 use super::machine::{MachineOptions, key_wrap_missing};
 use crate::command::backup::{SecretOptions, SkipOptions};
 use crate::command::connection::{self, Connection};
+use crate::command::prelude::*;
 use crate::command::prompt;
 use crate::command::timestamp::now;
-use crate::exit::usage;
-use crate::output;
 
 #[derive(Args, Debug)]
 pub(super) struct Restore {

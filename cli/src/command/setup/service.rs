@@ -1,17 +1,15 @@
 //! Starts the packaged systemd service.
 
 use std::net::{Ipv4Addr, ToSocketAddrs as _};
-use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use anyhow::Context as _;
 use tessera_node::NodeConfig;
 use tessera_node::membership::start_request;
 
 use super::pinned_client::PinnedClient;
+use crate::command::prelude::*;
 use crate::command::prompt;
-use crate::output;
 
 const READY_TIMEOUT: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

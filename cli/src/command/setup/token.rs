@@ -1,11 +1,10 @@
 //! `tessera setup token`.
 
-use clap::Args;
-use tessera_client::{Client, IssueSetupToken};
+use tessera_client::IssueSetupToken;
 use tessera_core::decide::cluster::node_registry::TOKEN_LIFETIME_SECONDS;
 
 use crate::command::backup_reminder;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 pub(crate) const WARNING: &str =
     "Keep setup tokens secret: each gives access to the cluster's keys and all its data.";

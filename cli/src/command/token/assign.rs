@@ -1,11 +1,6 @@
 //! `tessera token assign`: assign one token, or all tokens listed in a CSV file.
 
-use std::path::{Path, PathBuf};
-
-use anyhow::Context as _;
-use clap::Args;
-use serde_json::json;
-use tessera_client::{Client, TokenSelector, UserRef};
+use tessera_client::{TokenSelector, UserRef};
 use tessera_core::import::FILE_BYTES_MAX;
 use tessera_core::import::assignments::{Assignment, parse};
 use tessera_core::secret::SecretText;
@@ -13,9 +8,9 @@ use tessera_core::text::charset::decode_text;
 use zeroize::Zeroizing;
 
 use super::{batch_runner, changes};
+use crate::command::prelude::*;
 use crate::command::table_args::TableArgs;
 use crate::input;
-use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
   tessera token assign OATH0001 alice --realm demo

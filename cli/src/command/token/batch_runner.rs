@@ -1,14 +1,10 @@
 //! Runs one request per token, a few at a time. A leader change only causes a delay, and completed changes
 //! persist if the command is interrupted.
 
-use std::time::Duration;
-
-use serde_json::{Value, json};
-use tessera_client::ClientError;
 use tokio::task::JoinSet;
 
+use crate::command::prelude::*;
 use crate::exit::is_transient;
-use crate::output::{self, Format};
 
 const MAX_CONCURRENT_REQUESTS: usize = 8;
 /// Maximum number of attempts per request while the cluster is unreachable.

@@ -1,10 +1,10 @@
 //! Prints how a command changed tokens.
 
-use tessera_client::{Client, ClientError, ShowRequest, TokenRow, TokenSelector};
+use tessera_client::{ShowRequest, TokenRow, TokenSelector};
 
 use super::list::info_fields;
+use crate::command::prelude::*;
 use crate::command::what_changed::{self, Snapshot};
-use crate::output;
 
 /// Maximum number of tokens that are compared.
 const TOKENS_MAX: u8 = 20;

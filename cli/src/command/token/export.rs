@@ -2,16 +2,12 @@
 
 use std::fs::File;
 use std::io::Write;
-use std::path::PathBuf;
 
-use anyhow::Context as _;
-use clap::Args;
-use serde_json::json;
-use tessera_client::{Client, ShowRequest, TokenRow};
+use tessera_client::{ShowRequest, TokenRow};
 use tessera_core::text::csv::escape_formulas;
 
+use crate::command::prelude::*;
 use crate::command::realm;
-use crate::output::{self, Format};
 
 /// Tokens per request.
 const PAGE_SIZE: u64 = 5000;

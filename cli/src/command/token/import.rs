@@ -1,23 +1,19 @@
 //! `tessera token import`: imports a token file into the cluster and reports on every row.
 
-use std::path::{Path, PathBuf};
-
-use anyhow::{Context as _, bail};
+use anyhow::bail;
+use clap::ValueEnum;
 use clap::builder::PossibleValue;
-use clap::{Args, ValueEnum};
-use serde_json::json;
-use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken, UnlistedRows};
+use tessera_client::{ImportLine, ImportRow, PreviewedToken, UnlistedRows};
 use tessera_core::import::FILE_BYTES_MAX;
 use tessera_core::import::detect::{detect_format, unsupported_export};
 use tessera_core::secret::SecretText;
 use tessera_core::text::charset::decode_text;
 
 use super::export::line;
+use crate::command::prelude::*;
 use crate::command::table_args::TableArgs;
 use crate::command::{prompt, what_changed};
-use crate::exit::usage;
 use crate::input;
-use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
   tessera token import tokens.csv --realm demo --dry-run

@@ -1,17 +1,16 @@
 //! `tessera token init`: enroll a token of any type.
 
-use clap::Args;
 use qrcode::{Color, EcLevel, QrCode};
-use serde_json::{Map, Value, json};
-use tessera_client::{Client, InitRequest, Secret, TokenSelector};
+use serde_json::Map;
+use tessera_client::{InitRequest, TokenSelector};
 use tessera_core::algo::otpauth::OtpParameters;
 use tessera_core::import::{Row, normalize_seed, otpauth};
 use tessera_core::policy::nondefault_otp_parameters::APP_WARNING;
 
 use super::list::show_request_for_serial;
 use super::{OwnerOptions, TYPES, changes};
-use crate::exit::{UsageError, usage};
-use crate::output::{self, Format};
+use crate::command::prelude::*;
+use crate::exit::UsageError;
 use crate::terminal;
 
 pub(super) const EXAMPLES: &str = "Examples:

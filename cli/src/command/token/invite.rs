@@ -1,11 +1,9 @@
 //! `tessera token invite`: create an enrollment link for a user.
 
-use clap::Args;
-use serde_json::json;
-use tessera_client::{Client, InviteRequest, Secret, UserRef};
+use tessera_client::{InviteRequest, UserRef};
 
+use crate::command::prelude::*;
 use crate::command::timestamp::format_seconds;
-use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
   tessera token invite alice --realm demo

@@ -4,21 +4,18 @@
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 
-use clap::Args;
-use serde_json::{Value, json};
 use tessera_client::{
-    ChangedTokens, Client, ClientError, DiagnoseUser, Diagnosis, EndSessions, PurgeToken, ShowRequest,
-    TokenAction, TokenRow, TokenSelector, UserChange, UserRef,
+    ChangedTokens, DiagnoseUser, Diagnosis, EndSessions, PurgeToken, ShowRequest, TokenAction, TokenRow,
+    TokenSelector, UserChange, UserRef,
 };
 use tessera_core::record::UNVERIFIED_KEY;
 
 use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
 use super::{OwnerOptions, TYPES};
+use crate::command::prelude::*;
 use crate::command::prompt::Confirmation;
 use crate::command::token_search::{self, FoundTokens};
 use crate::command::{prompt, side_request};
-use crate::exit::usage;
-use crate::output::{self, Format};
 
 /// The API error code for an unknown serial.
 const UNKNOWN_SERIAL: i64 = 1102;

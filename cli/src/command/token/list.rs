@@ -1,14 +1,14 @@
 //! `tessera token list` and `show`: information about tokens.
 
-use clap::Args;
-use serde_json::{Map, Value, json};
-use tessera_client::{Client, ShowRequest, TokenPage, TokenRow};
+use serde_json::Map;
+use tessera_client::{ShowRequest, TokenPage, TokenRow};
 
 use super::OwnerOptions;
+use crate::command::prelude::*;
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
 use crate::command::token_search::{self, FoundTokens};
 use crate::command::{realm, user};
-use crate::output::{self, Format, to_plain_text};
+use crate::output::to_plain_text;
 
 #[derive(Args, Debug)]
 pub(crate) struct List {

@@ -1,13 +1,11 @@
 //! `tessera token find`, `when`, `owner`, `challenges` and `otp`: token lookups.
 
-use clap::Args;
-use serde_json::{Value, json};
-use tessera_client::{Client, ClientError, DueOtp};
+use tessera_client::DueOtp;
 
 use super::list::show_request_for_serial;
 use super::{Serial, TYPES};
+use crate::command::prelude::*;
 use crate::command::timestamp::{format_for_output, format_seconds};
-use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
 pub(crate) struct Find {

@@ -1,13 +1,12 @@
 //! `tessera token lost`.
 
-use clap::{Args, value_parser};
-use serde_json::json;
-use tessera_client::{Client, LostDeviceOptions, ShowRequest};
+use clap::value_parser;
+use tessera_client::{LostDeviceOptions, ShowRequest};
 use tessera_core::decide::tokens::losttoken::{DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS};
 use tessera_core::record::TokenType;
 
+use crate::command::prelude::*;
 use crate::command::timestamp::format_to_the_minute;
-use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
 pub(crate) struct Lost {

@@ -8,17 +8,15 @@ mod etoken;
 mod yubikey;
 
 use std::io::Write as _;
-use std::path::Path;
 use std::process::{Command, Stdio};
 
-use anyhow::Context as _;
 pub(super) use etoken::EXAMPLES as ETOKEN_EXAMPLES;
 pub(crate) use etoken::ProgramETokens;
 pub(super) use yubikey::EXAMPLES as YUBIKEY_EXAMPLES;
 pub(crate) use yubikey::ProgramYubikeys;
 use zeroize::Zeroizing;
 
-use crate::output;
+use crate::command::prelude::*;
 
 /// Generates random bytes for a device secret.
 fn random<const N: usize>() -> anyhow::Result<Zeroizing<[u8; N]>> {

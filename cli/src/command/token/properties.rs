@@ -1,15 +1,13 @@
 //! `tessera token set`, `limit`, `set-realms`, `copy-pin`, `copy-owner`: properties of existing tokens.
 
-use clap::Args;
-use serde_json::json;
-use tessera_client::{Client, TokenSelector};
+use tessera_client::TokenSelector;
 
 use super::batch_runner::print_changed;
 use super::{OwnerOptions, changes};
+use crate::command::prelude::*;
 use crate::command::side_request;
 use crate::command::timestamp::Timestamp;
-use crate::exit::{UsageError, usage};
-use crate::output::{self, Format};
+use crate::exit::UsageError;
 
 pub(super) const SET_EXAMPLES: &str = "Examples:
   tessera token set OATH0001 --description 'spare key' --fail-limit 5

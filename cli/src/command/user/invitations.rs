@@ -1,17 +1,14 @@
 //! `tessera user invitations`: email enrollment links to many users.
 
-use std::time::Duration;
-
-use clap::{Args, Subcommand};
 use tessera_client::{
-    CancelInvitations, Client, InvitationJob, InvitationJobDetails, InvitationPhase, ListInvitationJobs,
+    CancelInvitations, InvitationJob, InvitationJobDetails, InvitationPhase, ListInvitationJobs,
     ListUserStatus, SendReminders, ShowInvitationJob, StartInvitations,
 };
 
 use super::status::ensure_complete;
+use crate::command::prelude::*;
 use crate::command::prompt::Confirmation;
 use crate::command::timestamp::format_seconds;
-use crate::output::{self, Format};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 

@@ -1,15 +1,13 @@
 //! `tessera user status`, `groups`, `show`, `block`, `unblock` and `end-sessions`: the state of users, and their access.
 
-use clap::Args;
-use serde_json::json;
 use tessera_client::{
-    BlockUser, Client, DiagnoseUser, EndSessions, ListGroups, ListUserStatus, TokenSelector, USER_STATUSES,
+    BlockUser, DiagnoseUser, EndSessions, ListGroups, ListUserStatus, TokenSelector, USER_STATUSES,
     UnblockUser, UserBlock, UserQuery, UserRef, UserStatusList, UserWithStatus,
 };
 
+use crate::command::prelude::*;
 use crate::command::timestamp::format_seconds;
 use crate::command::{side_request, why};
-use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
   tessera user status --realm demo

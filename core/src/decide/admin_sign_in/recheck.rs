@@ -1,16 +1,14 @@
 //! Checks that an administrator's sign-in would still be granted.
 
-use crate::context::{Context, Request};
 use crate::decide::admins::session::{credential, credential_fingerprint, credential_of, signing_key};
 use crate::decide::admins::stored_session;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::admin_sign_in_holds;
 use crate::decide::person::administrator::find_account;
+use crate::decide::prelude::*;
 use crate::decide::stored::session_check::{self, CheckedSession};
 use crate::decision::facts::{AdminSession, Administrator};
-use crate::decision::{Refusal, Stop};
-use crate::secret::{SecretText, constant_time_eq};
-use crate::user::Owner;
+use crate::secret::constant_time_eq;
 
 /// Runs the session check for an administrator. The caller must have the address of their request.
 #[derive(Clone, Debug, PartialEq, Eq)]

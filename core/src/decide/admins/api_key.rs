@@ -7,22 +7,16 @@
 use super::roles;
 use crate::decision::facts::{API_KEY_RESOLVER_SPEC, Administrator};
 use crate::policy::role::{Assignment, Holder, Role};
-use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
 use sha2::{Digest as _, Sha256};
 pub use tessera_proto::{CreateApiKey, ListApiKeys, NewApiKey, RevokeApiKey};
-use tessera_texts::text;
 
 use super::local_accounts::{audit_name, validate_name};
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{ApiKeyV1, IndexKey, Key, key};
-use crate::secret::{SecretText, constant_time_eq};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
-use crate::user::{AdminLogin, ResolverSpec};
+use crate::decide::prelude::*;
+use crate::record::ApiKeyV1;
+use crate::secret::constant_time_eq;
+use crate::user::AdminLogin;
 
 /// The API areas that a key can be scoped to. The suffix `:read` allows only read-only calls.
 pub const SCOPES: [&str; 11] = [

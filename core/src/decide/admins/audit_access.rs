@@ -3,24 +3,19 @@
 //! `audit/view` opens the whole log. `admin/checkstatus`, which every stored Help desk role has, opens only the logins
 //! of the users and tokens that it covers.
 
-use tessera_texts::text;
-
 use crate::audit::TOKEN_ACTION;
 use crate::audit::account::{Accounts, Reader};
 use crate::audit::login_outcome::LoginResult;
 use crate::audit::search::{Column, Filter, Pattern};
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user};
+use crate::decide::prelude::*;
 use crate::decide::rights::{
     GrantedRealms, granted_realms, is_permitted, require, require_permission_for_tokens, require_user,
 };
 use crate::decision::facts::is_api_key;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin::CHECK_STATUS;
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::user_input::unicode_forms;
-use crate::user::{RealmName, Serial};
 
 /// Authorizes and audits a read of the audit log. The node reads the rows itself, since they are not part of the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

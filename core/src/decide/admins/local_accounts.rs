@@ -1,23 +1,18 @@
 //! Local administrators. They can log in even when every resolver is down, so at least one must always exist.
 
 pub use tessera_proto::ListAdmins;
-use tessera_texts::text;
 
 use super::roles::{self, RoleHolder, RoleParams, SetRole};
 use super::set_audit_user;
 use super::token_requirement::{end_exceptions, exempt};
-use crate::context::{Context, Intent, Request};
 use crate::decide::person::administrator::exemption;
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::{local_account, local_admins};
 use crate::decide::stored::tokens::change_token;
-use crate::decision::facts::{Administrator, Question};
-use crate::decision::{Refusal, Stop};
+use crate::decision::facts::Administrator;
 use crate::policy::Subject;
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
-use crate::record::{AdminV1, IndexKey, Key, key};
-use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::secret::{Purpose, SecretText};
+use crate::record::AdminV1;
 use crate::state::serials;
 use crate::user::AdminLogin;
 

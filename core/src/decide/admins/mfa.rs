@@ -3,8 +3,6 @@
 use super::session::{AdminLogin, AdminLoginResult, ExplainedAdminLogin};
 use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::detail::Step;
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decide::login::admin_factors::Requirement;
@@ -15,11 +13,8 @@ use crate::decide::login::grant::{Evidence, Grant};
 use crate::decide::login::pipeline::log_in_user;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::person::administrator::find_account;
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::decision::facts::Administrator;
-use crate::record::{EntryPoint, Key};
-use crate::secret::SecretText;
-use crate::user::Serial;
 
 /// The password step of a sign-in. Its audit row counts as the sign-in only if [`SecondFactor`] will add none.
 #[derive(Clone, Debug)]

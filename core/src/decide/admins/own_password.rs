@@ -1,13 +1,10 @@
 //! `tools/setPassword`: lets administrators change their own password. It requires the old password but no permission.
 
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
 use super::local_accounts::{put_admin, validate_password};
 use super::session::AdminLogin;
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
-use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::secret::SecretText;
+use crate::decide::prelude::*;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChangeOwnPassword {

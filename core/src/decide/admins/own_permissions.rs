@@ -1,18 +1,13 @@
 //! `manage/context`: the administrator's identity and permissions. The admin UI uses them to hide controls; each call
 //! still does its own permission check.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_login};
 use crate::decide::policy_lookup::PolicyTarget;
+use crate::decide::prelude::*;
 use crate::decide::rights::has_cluster_right;
-use crate::decision::Stop;
+use crate::policy::Subject;
 use crate::policy::catalogue::definitions;
 use crate::policy::query::{Lookup, Precedence};
-use crate::policy::{Scope, Subject};
-use crate::resolver::resolver_name::name_of;
-use crate::user::RealmName;
 
 const REALM_SCOPES: [Scope; 2] = [Scope::Admin, Scope::ReportingAccess];
 const GLOBAL_SCOPES: [Scope; 5] =

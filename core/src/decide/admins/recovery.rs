@@ -3,21 +3,14 @@
 //! The policies and blocks that may have caused the lockout stay as they are. A grace period exempts the one account
 //! from them until it has a token, so that its holder can repair them.
 
-use tessera_texts::text;
-
 use super::local_accounts::{put_admin, release_credentials, validate_admin_login, validate_password};
 use super::roles;
 use super::set_audit_user;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::mark_modified;
-use crate::decision::{Refusal, Stop};
-use crate::policy::Scope;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::record::{Key, PolicyV1, RealmV1, ResolverKind, key};
-use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
-use crate::secret::SecretText;
-use crate::time::UnixMillis;
-use crate::user::Serial;
+use crate::record::{PolicyV1, RealmV1};
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
 
 const GRACE_SECONDS: u64 = 3600;
 

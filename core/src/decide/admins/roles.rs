@@ -7,21 +7,13 @@ mod params;
 mod renamed_users;
 pub(crate) mod store;
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::set_audit_user;
-use crate::context::{Context, Request};
 use crate::decide::directory::{UserLookup, user_by_login};
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::local_admins;
 use crate::decide::rights::require_all_rights;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::{Assignment, Holder};
-use crate::record::{BoundAccount, key};
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::user::RealmName;
+use crate::record::BoundAccount;
 
 pub use bindings::{BindRole, unbound_roles};
 pub use list::{HolderStatus, RoleEntry};

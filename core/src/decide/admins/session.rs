@@ -7,8 +7,6 @@ use super::local_accounts::{audit_name, put_admin};
 use super::roles::bindings::bind_at_sign_in;
 use super::{set_audit_user, stored_session};
 use crate::algo::foreign_hash::ForeignHash;
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserLookup, resolver_ref, split_login, user_by_login};
 use crate::decide::directory::{outage, prefetch_login};
@@ -17,16 +15,14 @@ use crate::decide::password::{self, has_encoding_errors};
 use crate::decide::person::account_status::{self, reported_restriction};
 use crate::decide::person::administrator::is_in_grace_period;
 use crate::decide::policy_lookup::PolicyTarget;
+use crate::decide::prelude::*;
 use crate::decide::protection;
 use crate::decide::rights::grants::{lacks_role, local_account};
 use crate::decide::stored::session_check::ask_password_version;
-use crate::decision::facts::{AdminSession, Administrator, Question};
-use crate::decision::{LoginSubject, Stop};
-use crate::record::{EntryPoint, Key, key};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::secret::{Keyring, Purpose, SIGNING_KEY_NAME, SealError, SecretText, hmac_sha256};
-use crate::state::StateRead;
-use crate::user::{AdminLogin as Login, Owner, ResolverSpec, Serial, UserEntry};
+use crate::decision::LoginSubject;
+use crate::decision::facts::{AdminSession, Administrator};
+use crate::secret::{Keyring, SIGNING_KEY_NAME, SealError, hmac_sha256};
+use crate::user::AdminLogin as Login;
 
 /// A dummy hash that is checked for unknown local administrators, so that timing does not reveal which ones exist. It
 /// has the same parameters as real hashes (argon2id, 19 MiB, 2 passes), and no known password matches it.

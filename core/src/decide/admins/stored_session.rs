@@ -3,20 +3,14 @@
 //! The cookie is a signed token, as LinOTP's clients expect, but it works only while its session is stored. The session
 //! exists from the first step of the sign-in, so that whatever signs the administrator out also ends a sign-in in progress.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use data_encoding::HEXLOWER;
 
 use super::unstored_sessions;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions::{self, admin_key, is_admin_key};
-use crate::decision::Stop;
 use crate::decision::facts::{AdminSession, Administrator};
-use crate::record::{IndexKey, Record, SessionStage, SessionV1};
-use crate::state::{StateRead, is_level_current};
-use crate::time::UnixMillis;
-use crate::user::Owner;
+use crate::record::{SessionStage, SessionV1};
+use crate::state::is_level_current;
 
 pub use super::unstored_sessions::SESSION_SECONDS_MAX;
 

@@ -1,22 +1,15 @@
 //! Keeps the last local Owner who can sign in from losing their token or their exemption.
 
-use std::collections::BTreeSet;
-
-use tessera_texts::text;
-
 use super::roles::store::resulting_policies;
-use crate::context::Context;
 use crate::context::view::View;
 use crate::decide::person::administrator::{
     NoDirectory, awaits_first_token, exemption, is_admin_token, is_self_enrolled,
 };
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::{local_account, local_admins, local_identity};
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{PolicySet, Subject};
-use crate::record::{EntryPoint, IndexKey, Key, Record, UsageV1};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::user::AdminLogin;
 
 /// Reads a record as it is before or after the current request.

@@ -1,19 +1,15 @@
 //! Starts and ends the [exceptions](crate::decide::person::administrator) from an administrator's need for a token.
 
-use std::collections::BTreeSet;
-
 use super::roles::store::resulting_policies;
 use super::stored_session::sign_out;
-use crate::context::Context;
 use crate::decide::person::administrator::{condition, exemption, has_token, is_admin_token};
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::{local_account, local_admins};
 use crate::decide::stored::settings::mark_modified;
 use crate::policy::Subject;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
-use crate::record::{IndexKey, Key, PolicyV1, key};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
+use crate::record::PolicyV1;
 use crate::state::stored_tokens;
-use crate::user::Owner;
 
 /// Writes the policy that exempts a local account.
 pub(crate) fn exempt(cx: &mut Context<'_>, login: &str) {

@@ -3,15 +3,10 @@
 //! The previous release does not store their sessions. It stores only markers for those that have ended, so both sides
 //! write and respect these until the format level rises. A marker outlasts the rise, because it may name a stored session.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decision::facts::AdminSession;
-use crate::record::{Key, RevocationV1, SignedOutV1, key};
-use crate::state::{StateRead, is_level_current};
-use crate::time::UnixMillis;
-use crate::user::Owner;
+use crate::record::{RevocationV1, SignedOutV1};
+use crate::state::is_level_current;
 
 /// The longest lifetime that a session can be configured to have.
 pub const SESSION_SECONDS_MAX: u64 = 365 * 86_400;

@@ -2,12 +2,9 @@
 //!
 //! Challenges have no index by application. So a change of rule leaves a marker, which ends all that were opened before it.
 
-use std::collections::BTreeSet;
-
-use crate::context::Context;
-use crate::policy::Policy;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authentication::OTPPIN;
-use crate::record::{Key, SignedOutV1, key};
+use crate::record::SignedOutV1;
 use crate::state::txn::Revision;
 use crate::user::{ApplicationName, PolicyName};
 

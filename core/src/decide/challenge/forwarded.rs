@@ -1,19 +1,14 @@
 //! Remembers who opened a challenge on another server, for the requests that name only its transaction.
 
-use std::sync::Arc;
-
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
 use super::origin;
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decide::person::block;
-use crate::decision::Stop;
-use crate::record::{BlockV1, ChallengeOriginV1, EntryPoint};
-use crate::time::UnixMillis;
-use crate::user::{Owner, TransactionId};
+use crate::decide::prelude::*;
+use crate::record::{BlockV1, ChallengeOriginV1};
 
 /// The other server does not say when its challenge expires.
 pub(crate) const LIFETIME_SECONDS: u64 = 3600;

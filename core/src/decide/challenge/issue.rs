@@ -1,23 +1,16 @@
 //! Issues challenges. Every request gets its own transaction; retries are answered before they reach this module.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::{
     ChallengeReply, ChallengedToken, StoredChallenge, all_for_token, is_expired, origin, unexpired_for_token,
 };
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::messages::outbox::Trigger;
+use crate::decide::prelude::*;
 use crate::decide::stored::transaction_id::fresh_id;
-use crate::decision::{Refusal, Stop};
-use crate::record::{IndexKey, Key, TokenV1, key, transaction_root};
+use crate::record::transaction_root;
 use crate::state::serials;
 use crate::token::challenge::store;
 use crate::token::{Attribute, Cooldown, NewChallenge};
-use crate::user::{Serial, TransactionId};
 
 /// Sub-transaction numbers have two digits.
 const SUB_TRANSACTIONS_MAX: usize = 99;

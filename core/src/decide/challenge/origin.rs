@@ -6,20 +6,14 @@
 //!
 //! A challenge has no origin if it was created by an admin enrollment.
 
-use std::sync::Arc;
-
 use super::{ChallengeReply, StoredChallenge, first_factor, unexpired_for_token};
 use crate::configuration::application::Application;
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::resolver_history::has_moved_to;
-use crate::record::{
-    ChallengeOriginV1, ChallengeOriginV2, EntryPoint, IndexKey, Key, Record, TokenType, TokenV1,
-    transaction_root,
-};
-use crate::time::UnixMillis;
+use crate::decide::prelude::*;
+use crate::record::{ChallengeOriginV1, ChallengeOriginV2, transaction_root};
 use crate::token::forward;
-use crate::user::{ApplicationName, RealmName, Serial, TransactionId};
+use crate::user::ApplicationName;
 
 /// Extra lifetime of an origin record, to ensure that it outlives its challenges.
 pub(super) const MARGIN_SECONDS: u64 = 60;

@@ -1,8 +1,7 @@
 //! Records that audit log rows are lost.
 
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
-use crate::record::{AuditGapV1, key};
+use crate::decide::prelude::*;
+use crate::record::AuditGapV1;
 
 /// Number of gaps that stay on record after retention has passed them.
 const EXPIRED_GAPS_MAX: usize = 100;

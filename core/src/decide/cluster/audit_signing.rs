@@ -4,13 +4,10 @@ use zeroize::Zeroizing;
 
 use crate::audit::AuditLogRow;
 use crate::audit::signature::SealV1;
-use crate::context::{Context, Request};
 use crate::decide::admins::session::cluster_secret;
+use crate::decide::prelude::*;
 use crate::decide::stored::secrets::put_cluster_secret;
-use crate::decision::{Refusal, Stop};
-use crate::record::Key;
 use crate::secret::{Keyring, SealError};
-use crate::state::StateRead;
 
 /// Name of the cluster secret that holds the 32-byte Ed25519 seed (RFC 8032 section 5.1.5).
 const SECRET_NAME: &str = "audit-signing-key";

@@ -2,11 +2,7 @@
 
 pub use tessera_proto::ConfirmBackup;
 
-use crate::context::{Context, Request};
-use crate::decision::Stop;
-use crate::record::key;
-use crate::state::StateRead;
-use crate::time::UnixMillis;
+use crate::decide::prelude::*;
 
 /// `cluster/backup`: records in the audit log that the whole state was exported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

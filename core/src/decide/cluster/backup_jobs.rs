@@ -1,10 +1,7 @@
 //! Scheduled backups. A job runs outside the node, so the cluster knows it only by the name of its API key.
 
-use std::collections::BTreeSet;
-
-use crate::record::{IndexKey, Key, NodeEntry, TypedKey, key};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
+use crate::decide::prelude::*;
+use crate::record::{NodeEntry, TypedKey};
 
 const HOST_LABEL_LENGTH_MAX: usize = 32;
 

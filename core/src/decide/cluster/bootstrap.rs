@@ -3,21 +3,19 @@
 use crate::decide::admins::local_accounts::{put_admin, reject_common_password};
 
 use super::audit_signing::generate_signing_secret;
-use crate::context::{Context, Request};
 use crate::decide::admins::session::cluster_secret;
 use crate::decide::person::administrator::FIRST_OWNER;
+use crate::decide::prelude::*;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decide::system::applications::SetApplication;
 use crate::decide::system::self_enrollment::SetSelfEnrollment;
-use crate::decision::Stop;
-use crate::record::{ApplicationKind, FORMAT_LEVEL, Key, RealmV1, ResolverKind, ResolverV1, key};
-use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
+use crate::record::{ApplicationKind, FORMAT_LEVEL, RealmV1, ResolverV1};
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::SIGNING_KEY_NAME;
-use crate::secret::{Keyring, SealError, SecretText};
-use crate::state::StateRead;
+use crate::secret::{Keyring, SealError};
 use crate::upgrade;
-use crate::user::{RealmName, ResolverName};
+use crate::user::ResolverName;
 
 /// Name of the cluster secret that nodes decrypt to verify their cluster key.
 pub const KEY_CHECK: &str = "key-check";

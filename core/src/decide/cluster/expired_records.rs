@@ -1,8 +1,6 @@
 //! Removes expired records.
 
-use crate::context::{Context, Request};
-use crate::decision::Stop;
-use crate::record::Key;
+use crate::decide::prelude::*;
 
 /// Removes expired records. The node passes candidates it found in the state; each is checked again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -9,17 +9,10 @@
 //! PIN hashes cannot be recomputed without the PIN. Their key is derived one-way from the cluster key, so on rotation
 //! the old PIN key is stored as an encrypted cluster secret. The old cluster key is then no longer needed.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::bootstrap::KEY_CHECK;
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
-use crate::record::{ClusterSecretV1, Key, TypedKey, key};
-use crate::secret::{KeyId, Keyring, Purpose, SealError};
-use crate::state::StateRead;
+use crate::decide::prelude::*;
+use crate::record::{ClusterSecretV1, TypedKey};
+use crate::secret::{KeyId, Keyring, SealError};
 use crate::state::txn::Revision;
 
 /// Stored PIN keys are named with this prefix followed by the cluster key ID.

@@ -3,19 +3,12 @@
 //! These requests change only the registry. Voters are determined by Raft's own membership, which the leader reconciles
 //! with the registry. The leader also checks that a quorum would remain, because node reachability is not replicated.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use data_encoding::BASE32_NOPAD;
 use sha2::{Digest, Sha256};
-use tessera_texts::text;
 
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
-use crate::record::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1, key};
-use crate::secret::{SecretText, constant_time_eq};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
+use crate::decide::prelude::*;
+use crate::record::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
+use crate::secret::constant_time_eq;
 
 pub const TOKEN_LIFETIME_SECONDS: u64 = 3600;
 pub const TOKEN_LIFETIME_SECONDS_MAX: u64 = 7 * 24 * 3600;

@@ -8,15 +8,12 @@ use super::node_registry::{
 };
 use super::setup_token::hash_setup_token;
 use super::unseen_otps::{self, SkipSummary};
-use crate::context::{Context, Request};
 use crate::decide::admins::session::signing_key;
+use crate::decide::prelude::*;
 use crate::decide::stored::secrets::put_cluster_secret;
-use crate::decision::Stop;
-use crate::record::{InvitationV1, Key, NodeEntry};
+use crate::record::{InvitationV1, NodeEntry};
 use crate::secret::SIGNING_KEY_NAME;
-use crate::secret::{Keyring, SecretText, constant_time_eq, hmac_sha256};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
+use crate::secret::{Keyring, constant_time_eq, hmac_sha256};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recover {

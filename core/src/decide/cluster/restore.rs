@@ -6,11 +6,10 @@
 use super::audit_signing::generate_signing_secret;
 use super::bootstrap::KEY_CHECK;
 use super::unseen_otps;
-use crate::context::{Context, Request};
 use crate::decide::person::administrator::FIRST_OWNER;
+use crate::decide::prelude::*;
 use crate::decide::stored::secrets::put_cluster_secret;
-use crate::decision::{Refusal, Stop};
-use crate::record::{ApiKeyV1, Key, OnRestore, key};
+use crate::record::{ApiKeyV1, OnRestore};
 use crate::secret::SIGNING_KEY_NAME;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,8 +1,7 @@
 //! `system/setupSecurityModule`. A running node has its keys in memory, so its module never needs unlocking.
 
 use super::bootstrap::check_key;
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 
 pub const MODULE_NAME: &str = "default";
 

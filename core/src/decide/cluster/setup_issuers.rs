@@ -1,26 +1,17 @@
 //! Tracks who issued each setup token and who redeemed it, until its node joins.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::key_rotation::current_key;
 use super::node_registry;
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::admins::roles::store::resulting_policies;
 use crate::decide::admins::session::administrator_from_entry;
 use crate::decide::directory::{UserLookup, user_by_id, user_by_login};
 use crate::decide::person::account_status;
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::Grants;
 use crate::decide::rights::limiting_grants;
 use crate::decide::system::doctor::finding::{AffectedObject, Finding};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, cluster};
-use crate::record::{IssuerV1, Key, NodeEntry, RedemptionV1, SetupTokensV1, key};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
-use crate::user::Owner;
+use crate::record::{IssuerV1, NodeEntry, RedemptionV1, SetupTokensV1};
 
 pub(super) const ISSUER_RIGHTS: [&Action<bool>; 5] =
     [&access::READ, &access::WRITE, &cluster::MEMBERS, &cluster::KEYS, &cluster::BACKUP];

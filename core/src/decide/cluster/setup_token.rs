@@ -10,12 +10,11 @@ use super::node_registry::{
     InviteNode, NodeInvitation, TOKEN_LIFETIME_SECONDS, load, rejection, store, token_hash,
 };
 use super::setup_issuers::{ISSUER_RIGHTS, IssuerStatus, issuer_status, record_issuer, record_redemption};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::{require, require_all_rights};
 use crate::decision::facts::is_api_key;
-use crate::decision::{Refusal, Stop};
 use crate::record::NodeEntry;
-use crate::secret::{SecretText, constant_time_eq};
+use crate::secret::constant_time_eq;
 
 pub const LIFETIME_SECONDS_MAX: u64 = 24 * 3600;
 

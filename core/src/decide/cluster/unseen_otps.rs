@@ -1,10 +1,8 @@
 //! Invalidates the OTPs that may have been used after a backup was taken, or after a node lost contact.
 
-use std::sync::Arc;
-
-use crate::context::{Context, Intent};
 use crate::decide::login::passkey;
-use crate::record::{Key, OtpSkipV1, Record, TokenType, TokenV1, UndoEntryV1, UsageV1, UsedOtpsV1};
+use crate::decide::prelude::*;
+use crate::record::{OtpSkipV1, UndoEntryV1, UsedOtpsV1};
 use crate::token::{RestoreWindow, skipped_otps};
 
 /// Counts the tokens whose OTPs were skipped.

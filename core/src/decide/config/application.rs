@@ -3,20 +3,16 @@
 //! The history lists the IDs of keys, but a rollback changes none, and a file sets only the key of an application that it
 //! creates. So neither can revive a revoked one.
 
-use std::sync::Arc;
-
 use serde_json::{Value, json};
 
 use super::item::{Item, ItemChange, ItemId, Kind};
-use crate::configuration::Configuration;
 use crate::configuration::application::Application;
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::system::applications::{
     self, ApplicationWarning, EVERYONE, SetApplication, WarningKind, key_id, status,
 };
-use crate::decision::{Refusal, Stop, required};
 use crate::policy::condition::user_list::escape_group;
-use crate::record::{ApplicationKind, Key, OidcOptionsV1};
+use crate::record::{ApplicationKind, OidcOptionsV1};
 
 const KEYS: &str = "keys";
 

@@ -1,7 +1,5 @@
 //! Converts records to items. Secrets are decrypted, so two encryptions of one value compare equal.
 
-use std::sync::Arc;
-
 use data_encoding::HEXLOWER;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -11,18 +9,18 @@ use super::application;
 use super::item::{Item, ItemChange, ItemId, Kind};
 use crate::configuration::application::Application;
 use crate::configuration::radius_client::RadiusClientEntry;
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::sealed_fields::{provider_encryption_context, provider_password_context};
 use crate::import::managed_users::USERS;
 use crate::policy::PolicyFields;
 use crate::policy::forward_server::{SEAL_CONTEXT, unseal_secrets};
 use crate::record::{
-    Channel, Parameter, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record,
-    ResolverKind, ResolverV1, SettingV1, SettingValue, SinkV1,
+    Parameter, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, RadiusOptionsV1, ResolverV1,
+    SettingV1, SettingValue, SinkV1,
 };
-use crate::resolver::resolver_name::{name_of, type_name};
+use crate::resolver::resolver_name::type_name;
 use crate::secret::url_password::SECRET_MASK;
-use crate::secret::{Keyring, Purpose, Sealed};
+use crate::secret::{Keyring, Sealed};
 
 /// The type of a resolver whose users were imported from a file.
 pub(super) const IMPORTED: &str = "imported";

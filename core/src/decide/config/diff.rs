@@ -1,14 +1,12 @@
 //! Field-by-field differences, with secrets masked.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use serde_json::Value;
 use tessera_proto::{ConfigFieldDiff, ConfigItemDiff};
 
 use super::describe::current;
 use super::item::{Item, ItemChange, ItemId, Kind};
 use super::masking::{is_confidential, masked_as};
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::named_enum;
 use crate::settings::branding::LOGO_KEY;
 

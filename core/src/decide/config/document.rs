@@ -1,16 +1,12 @@
 //! The JSON form of a configuration file. The CLI converts it from and to TOML.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Map, Value};
 
 use super::item::{Item, ItemId, Kind, Targets};
 use super::{roles, self_enrollment};
-use crate::configuration::Configuration;
-use crate::decision::Refusal;
+use crate::decide::prelude::*;
 use crate::settings::retired::is_retired;
 use crate::settings::{is_always_secret, stored_key};
-use crate::user::RealmName;
 
 /// Leaves room for the history entry in a transaction of 4 MiB.
 const BYTES_MAX: usize = 2 * 1024 * 1024;

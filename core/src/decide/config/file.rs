@@ -1,7 +1,5 @@
 //! `config/export` and `config/apply`.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 use tessera_proto::{ChangeOptions, ConfigReport, ExportConfig};
 
@@ -13,15 +11,11 @@ use super::masking::masked;
 use super::prune::add_removals;
 use super::transaction::{Plan, QUESTIONS_MAX, name_item};
 use super::words;
-use crate::context::{Context, Request};
 use crate::decide::admins::roles::store::keep_existing_permissions;
 use crate::decide::cluster::bootstrap::LINOTP_ENTRIES;
+use crate::decide::prelude::*;
 use crate::decision::facts::is_api_key;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
-use crate::record::IndexKey;
-use crate::secret::SecretText;
 use crate::settings;
 use crate::settings::retired::is_retired;
 

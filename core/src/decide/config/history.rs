@@ -2,20 +2,14 @@
 //!
 //! A change is derived from a decision's writes, not from its request, so it also covers requests added later.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use serde::{Deserialize, Serialize};
-use tessera_texts::text;
 use zeroize::Zeroizing;
 
 use super::describe::pending_writes;
 use super::item::{ItemChange, ItemId};
-use crate::context::Context;
 use crate::decide::admins::local_accounts::audit_name;
-use crate::decision::{Refusal, Stop};
-use crate::record::{ConfigChangeV1, ConfigHistoryV1, Key, key};
-use crate::secret::Purpose;
+use crate::decide::prelude::*;
+use crate::record::{ConfigChangeV1, ConfigHistoryV1};
 
 const CHANGES_MAX: u64 = 1000;
 const TOTAL_BYTES_MAX: u64 = 8 * 1024 * 1024;

@@ -1,7 +1,6 @@
 //! Items: configuration records as tables of fields.
 
 use crate::operation;
-use std::collections::BTreeMap;
 use std::fmt;
 use tessera_proto::{Operation, ParamType};
 
@@ -10,8 +9,7 @@ use serde_json::{Map, Value};
 
 use crate::configuration::ALIAS_PREFIX;
 use crate::configuration::fields::resolver::implied_values;
-use crate::decision::Refusal;
-use crate::record::{Channel, Key, ResolverKind};
+use crate::decide::prelude::*;
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, kind_named};
 use crate::settings::retired::is_retired;
 use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, find, parse_bool};

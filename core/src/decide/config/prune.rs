@@ -1,16 +1,11 @@
 //! Chooses what pruning removes. It keeps what Tessera wrote itself, unless the file has an item for the same purpose.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use super::item::{Item, ItemId, Kind, Targets};
+use crate::decide::prelude::*;
 use crate::decide::system::provider::LegacyProviderKey;
 use crate::decide::system::self_enrollment::PORTAL_POLICY;
-use crate::decision::Refusal;
-use crate::policy::Policy;
 use crate::policy::catalogue::{authentication, enrollment, selfservice};
 use crate::record::PolicyV1;
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 
 /// What a policy is for, if commands other than `policy set` write such policies.

@@ -4,12 +4,10 @@ use tessera_proto::{ConfigItemDiff, DiffConfig, GetConfigHistory};
 
 use super::diff::diff;
 use super::history;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::{is_permitted, lacks_audit_scope, require};
-use crate::decision::Stop;
-use crate::policy::catalogue::access::{SystemRight, VIEW};
+use crate::policy::catalogue::access::VIEW;
 use crate::record::ConfigChangeV1;
-use crate::time::UnixMillis;
 
 const DEFAULT_LIMIT: usize = 50;
 

@@ -3,20 +3,14 @@
 //! Unlike that command, a file needs no holder to exist, because accounts are not in it, and it never binds a role to
 //! another account.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use serde_json::{Value, json};
 
 use super::item::{Item, ItemId, Kind, Targets};
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::admins::roles::{RoleHolder, RoleParams, add_to_admin_realm, groups, store};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 use crate::policy::role::{Assignment, Holder};
-use crate::record::{GroupV1, Key};
-use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
-use crate::user::RealmName;
+use crate::record::GroupV1;
+use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 
 /// One holder of a role.
 pub(super) struct Entry {

@@ -1,10 +1,7 @@
 //! `config/rollback`: writes earlier items back, as a new change.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value;
 use tessera_proto::{ChangeOptions, ConfigReport};
-use tessera_texts::text;
 
 use super::application::take_keys;
 use super::describe::current;
@@ -12,9 +9,7 @@ use super::history::{self, Details};
 use super::item::{Item, ItemChange, ItemId, Kind};
 use super::prune::{Purpose, purpose};
 use super::transaction::{Plan, QUESTIONS_MAX};
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
+use crate::decide::prelude::*;
 use crate::policy::condition::user::with_resolver_renamed;
 use crate::settings::organizations::organization_key;
 use crate::settings::retired::is_retired;

@@ -1,24 +1,15 @@
 //! Checks on the result of a whole change, whose intermediate states do not matter.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::person::administrator::exemption;
+use crate::decide::prelude::*;
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::local_admins;
 use crate::decide::system::applications::consistency::released_caller;
 use crate::decide::system::policy::{check_sign_in, writers};
-use crate::decision::{Refusal, Stop};
+use crate::policy::Subject;
 use crate::policy::admin_lockout::lockout_risk;
 use crate::policy::role::{Holder, Role};
-use crate::policy::{Scope, Subject};
-use crate::record::IndexKey;
-use crate::resolver::resolver_name::{name_from_spec, name_of};
-use crate::user::ResolverSpec;
+use crate::resolver::resolver_name::name_from_spec;
 
 /// Fails if the new policies could lock administrators out.
 pub(super) fn check_administrators(

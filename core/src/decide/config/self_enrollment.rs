@@ -1,15 +1,12 @@
 //! The `[self_enrollment]` table of a file, which stands for the policies that `tessera self-enrollment` writes.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
 
 use super::item::{Item, ItemId, Kind, Targets};
+use crate::decide::prelude::*;
 use crate::decide::system::self_enrollment::{
     FIRST_TOKEN_ACTIONS, FIRST_TOKEN_POLICY, PORTAL_POLICY, new_portal_actions,
 };
-use crate::decision::Refusal;
-use crate::policy::Scope;
 use crate::policy::catalogue::selfservice::FRESH_FACTOR;
 
 /// Returns the policy for a first token and that of the portal, as they are beside the file's other `items`.

@@ -3,22 +3,18 @@
 //! Each step sees a configuration that includes the earlier steps. The guards then judge all writes together, against
 //! the configuration from before the change.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
-use std::sync::Arc;
 
 use tessera_proto::{ChangeOptions, ConfigItemDiff, ConfigReport};
-use tessera_texts::text;
 
 use super::describe::{current, is_imported, pending_writes};
 use super::diff::diff;
 use super::item::{Item, ItemChange, ItemId, Kind, Targets};
 use super::masking::masked;
 use super::{application, history, roles, safety, write};
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::admins::roles::list::ended_role_warnings;
 use crate::decide::admins::token_lockout;
+use crate::decide::prelude::*;
 use crate::decide::rights::{escalation, has_all_rights};
 use crate::decide::size_limits;
 use crate::decide::system::applications::consistency;
@@ -26,10 +22,7 @@ use crate::decide::system::policy::{SIGN_IN_WARNING, check_policies, loses_sign_
 use crate::decide::system::provider::config_warnings;
 use crate::decide::system::settings::{Origin, check_written_names, write_warnings};
 use crate::decide::system::strict::{check_aliases, check_swaps};
-use crate::decision::facts::{LongList, Question};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
-use crate::secret::SecretText;
+use crate::decision::facts::LongList;
 use crate::settings::masking::{Syntax, mask};
 use crate::settings::organizations::organization_resolver;
 use crate::user::ResolverName;

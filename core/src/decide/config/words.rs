@@ -9,11 +9,10 @@ use crate::configuration::fields::provider::{self, Settings};
 use crate::configuration::fields::resolver_type::{ResolverType, parse_mapping};
 use crate::configuration::fields::transport::tls_switch;
 use crate::configuration::fields::{Field, FieldType, resolver};
+use crate::decide::prelude::*;
 use crate::decide::system::sinks::DEFAULT_BATCH_SIZE;
-use crate::decision::Refusal;
 use crate::message::provider_class::ProviderClass;
-use crate::policy::Scope;
-use crate::record::{Channel, FirstFactor, SigningAlgorithm};
+use crate::record::{FirstFactor, SigningAlgorithm};
 use crate::resolver::resolver_name::type_name;
 use crate::settings::parse_bool;
 

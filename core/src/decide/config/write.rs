@@ -1,17 +1,15 @@
 //! Writes or removes one item by running the request of its single call.
 
 use serde_json::{Value, json};
-use std::sync::Arc;
 
 use super::application;
 use super::describe::{IMPORTED, USER_COUNT, USER_DIGEST, current, is_imported};
 use super::item::{Item, ItemId, Kind, resolver_kind};
 use super::masking::is_confidential;
 use super::words::DEFAULT_PROVIDER_TIMEOUT;
-use crate::configuration::Configuration;
 use crate::configuration::fields::resolver_type::ResolverType;
 use crate::configuration::fields::{Field, FieldType, by_key, provider, resolver};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::system::applications::{AddApplicationKey, keys};
 use crate::decide::system::policy::{DelPolicy, SetPolicy};
 use crate::decide::system::provider::{
@@ -23,15 +21,12 @@ use crate::decide::system::sinks::{DEFAULT_BATCH_SIZE, RemoveSink, SetSink};
 use crate::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
 use crate::decide::users::realm_aliases::ChangeRealmAliases;
 use crate::decide::users::resolver::{DelResolver, ImportUsers, ResolverField, SetResolver};
-use crate::decision::{Refusal, Stop, required};
 use crate::message::provider_class::ProviderClass;
-use crate::record::{Channel, Record, ResolverKind, SinkFormat, SinkFraming, SinkSecret};
-use crate::resolver::resolver_name::{name_of, type_name};
-use crate::secret::SecretText;
+use crate::record::{SinkFormat, SinkFraming, SinkSecret};
+use crate::resolver::resolver_name::type_name;
 use crate::secret::url_password::SECRET_MASK;
 use crate::settings::DEFAULT_REALM;
 use crate::settings::masking::secret_required;
-use crate::user::RealmName;
 
 /// Creates or replaces an item. `previous_name` renames a resolver.
 pub(super) fn set(

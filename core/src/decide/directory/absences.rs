@@ -6,20 +6,14 @@
 //! Only lookups are evidence, because a roster omits system accounts and has its own filter. The leader uses rosters just
 //! to choose the names that it looks up ahead of their first login.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use super::login_questions;
 use super::roster_search::{prefetch_rosters, roster};
-use crate::context::{Context, Request};
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::decision::facts::{Answer, Question};
-use crate::record::{AbsenceV1, IndexKey, Key, key};
+use crate::decide::prelude::*;
+use crate::decision::facts::Answer;
+use crate::record::AbsenceV1;
 use crate::resolver::roster::{Freshness, Roster};
 use crate::state::is_level_current;
 use crate::user::user_input::unicode_forms;
-use crate::user::{Owner, ResolverSpec};
 
 const LIFETIME_SECONDS: u64 = 90 * 86_400;
 /// A record's expiry is extended at most this often, so that an ordinary login writes nothing here.

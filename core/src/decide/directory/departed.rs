@@ -3,17 +3,10 @@
 //! Neither is enough alone. A roster omits system accounts and has its own search filter, and a lookup cannot tell a
 //! deleted user from an emptied directory.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use super::{outage, query_users, resolver_ref};
-use crate::context::Context;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::decision::facts::Question;
+use crate::decide::prelude::*;
 use crate::record::DirectoryProblem;
 use crate::resolver::roster::{Freshness, Roster};
-use crate::user::{ResolverSpec, UserId};
 
 pub(crate) fn complete_roster(
     cx: &mut Context<'_>,

@@ -1,13 +1,9 @@
 //! A user's groups, for an application that grants rights by group name.
 
-use std::collections::BTreeSet;
-
 use super::groups::{groups_of, is_member};
 use super::user::KnownUser;
-use crate::context::Context;
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::record::GroupV1;
-use crate::resolver::resolver_name::name_of;
 use crate::user::group::Group;
 use crate::user::id_class::IdClass;
 

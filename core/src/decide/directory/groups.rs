@@ -1,21 +1,16 @@
 //! Group membership, and groups by name. Membership is read from the directory; names and counts come from rosters.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::roster_search::{check_length, prefetch_rosters, roster};
 use super::user::KnownUser;
 use super::{LoginMatch, UserLookup, match_login, outage, resolver_ref};
-use crate::context::Context;
-use crate::decision::availability::{Availability, Outage, unknown_membership};
-use crate::decision::facts::{Answer, Question};
-use crate::decision::{Refusal, Stop};
-use crate::record::{GroupV1, ResolverKind};
-use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver, name_of};
+use crate::decide::prelude::*;
+use crate::decision::availability::{Outage, unknown_membership};
+use crate::decision::facts::Answer;
+use crate::record::GroupV1;
+use crate::resolver::resolver_name::ResolverRef;
 use crate::resolver::roster::{Freshness, RosterUser};
+use crate::user::ResolverName;
 use crate::user::group::{Group, GroupGap, GroupKey, MatchEffect, VisibleGroups};
-use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserEntry};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedGroup {

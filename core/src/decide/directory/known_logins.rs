@@ -1,12 +1,8 @@
 //! The logins of users who have or need a second factor, which stay known when their directory fails or changes.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use crate::context::Context;
-use crate::decision::facts::{Answer, Question};
-use crate::record::{IndexKey, Key, Record, RequiredFactorV1, TokenTrustV1, key};
-use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
+use crate::decide::prelude::*;
+use crate::decision::facts::Answer;
+use crate::record::{RequiredFactorV1, TokenTrustV1};
 
 /// An account that had a login when it was last seen.
 pub(crate) struct KnownAccount {

@@ -1,12 +1,9 @@
 //! Which resolvers hold the same people: those with one organization, and those of which one has replaced the other.
 
-use std::collections::BTreeSet;
-
 use super::resolver_history;
-use crate::context::Context;
-use crate::resolver::resolver_name::name_of;
+use crate::decide::prelude::*;
 use crate::settings::Settings;
-use crate::user::{ResolverName, ResolverSpec};
+use crate::user::ResolverName;
 
 #[derive(Debug)]
 pub(crate) struct Links<'a> {

@@ -1,14 +1,10 @@
 //! Records and reports resolver outages.
 
 use crate::audit::detail::resolver_note;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decision::availability::Outage;
-use crate::decision::facts::{Answer, Question};
-use crate::decision::{Refusal, Stop};
+use crate::decision::facts::Answer;
 use crate::resolver::failure::{FailureCause, ResolverFailure};
-use crate::resolver::resolver_name::name_of;
-use crate::user::ResolverSpec;
 
 /// Names only the kind of failure. The connector's message may name servers and accounts, and users see audit rows.
 fn describe(spec: &ResolverSpec, failure: &ResolverFailure) -> Outage {

@@ -1,17 +1,11 @@
 //! A policy may still name a group of a resolver that has been replaced. Its restriction must not lapse.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::links::Links;
 use super::user::UserLookup;
 use super::{groups, resolver_history, user_by_login};
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
-use crate::policy::{Identity, Policy};
+use crate::decide::prelude::*;
+use crate::policy::Identity;
 use crate::record::GroupV1;
-use crate::resolver::resolver_name::name_of;
 use crate::user::group::MatchEffect;
 
 /// Fails unless the user is known to be outside a group of another resolver. The old directory can prove that, but its

@@ -2,15 +2,12 @@
 //!
 //! The history tracks changes that are under way. A completed replacement is copied to a record of its own, where it stays.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use sha2::{Digest, Sha256};
 
-use crate::context::Context;
-use crate::record::{AccountMoveV1, Key, MovedAccountV1, Record, ResolverHistoryV1, SuccessionV1, key};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of, spec};
-use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserId};
+use crate::decide::prelude::*;
+use crate::record::{AccountMoveV1, MovedAccountV1, ResolverHistoryV1, SuccessionV1};
+use crate::resolver::resolver_name::spec;
+use crate::user::ResolverName;
 
 type Replacements = BTreeSet<(ResolverName, ResolverName)>;
 

@@ -1,19 +1,10 @@
 //! Fetches rosters, and parses the text of a user search.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::{outage, resolver_ref};
-use crate::configuration::Configuration;
-use crate::context::Context;
-use crate::decision::availability::Availability;
-use crate::decision::facts::{Question, SearchTerm};
-use crate::decision::{Refusal, Stop};
-use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::decide::prelude::*;
+use crate::decision::facts::SearchTerm;
 use crate::resolver::roster::{Freshness, Roster};
 use crate::text::text_search::fold;
-use crate::user::{RealmName, ResolverSpec};
 
 /// The pseudo-field that matches any searchable field.
 const ANY_FIELD: &str = "searchTerm";

@@ -10,22 +10,16 @@
 
 mod account;
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 pub(crate) use self::account::hash_name;
 use self::account::{Account, Namespace, hash_login, successor};
 use super::known_logins::last_known_login;
 use super::user::KnownUser;
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authentication::{
     DYNAMIC_EMAIL_ADDRESS, SMS_DYNAMIC_MOBILE_NUMBER, VOICE_DYNAMIC_MOBILE_NUMBER,
 };
-use crate::record::{
-    IndexKey, OidcSubjectV1, ResolverKind, ResolverV1, SubjectHolder, TokenType, TokenV1, token_info,
-};
-use crate::resolver::resolver_name::{mapped_column, name_of, plain_text};
-use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
+use crate::record::{OidcSubjectV1, ResolverV1, SubjectHolder};
+use crate::resolver::resolver_name::{mapped_column, plain_text};
 
 /// Uses one case, because some clients store the claim in a column that ignores case.
 pub(crate) fn claim(subject: [u8; 16]) -> String {

@@ -6,22 +6,15 @@
 mod params;
 mod realm_search;
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use self::realm_search::{Outages, find_spelling};
 use super::known_logins::accounts_named;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
-use crate::configuration::Configuration;
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decision::availability::Outage;
-use crate::decision::{Refusal, Stop};
 use crate::policy::Identity;
-use crate::record::TokenV1;
-use crate::resolver::resolver_name::{ADMIN_REALM, is_active_directory, name_of};
+use crate::resolver::resolver_name::is_active_directory;
 use crate::user::user_input::to_nfc;
-use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
 
 pub use self::params::{ParsedUser, UserParams, split_login};
 pub(crate) use super::resolver_ref;

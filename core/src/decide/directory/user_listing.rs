@@ -3,14 +3,9 @@
 //! Token lists, migrations and security checks use [`search_users`] instead, because the excluded accounts can own
 //! tokens.
 
-use std::sync::Arc;
-
 use super::{is_narrow_search, outage, search_users};
-use crate::context::Context;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
+use crate::decide::prelude::*;
 use crate::decision::facts::SearchTerm;
-use crate::user::{ResolverSpec, UserEntry};
 
 /// Like [`search_users`], but returns such an account only if the search names it exactly.
 pub(crate) fn list_users(

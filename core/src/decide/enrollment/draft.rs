@@ -1,20 +1,14 @@
 //! Loads and stores the draft of a token, which its type fills in.
 
-use std::sync::Arc;
-
 use super::key_counters;
-use crate::context::Context;
 use crate::decide::pin::store_device_pin;
+use crate::decide::prelude::*;
 use crate::decide::protection::unfamiliar;
 use crate::decide::usage::lockout;
-use crate::decision::{Refusal, Stop};
-use crate::record::{Pin, TokenInfo, TokenType, TokenV1, UsageV1, key};
-use crate::secret::{Purpose, SecretText};
+use crate::record::TokenInfo;
 use crate::settings::Settings;
-use crate::time::UnixMillis;
 use crate::token::init::EnrollmentDetail;
 use crate::token::{TokenDraft, UriNames};
-use crate::user::Serial;
 
 /// The reply to `admin/init`.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,20 +6,14 @@
 
 pub(crate) mod archive;
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use self::archive::{Archive, Holder};
 use crate::context::view::TokenChange;
-use crate::context::{Context, Intent};
 use crate::decide::directory::known_logins::{accounts_named, looked_up_users, recorded_login};
 use crate::decide::otp_key::{KeyDigest, OtpKeys};
+use crate::decide::prelude::*;
 use crate::decide::rights::device_routes::{OWNED_TOKENS_MAX, duplicates_of};
-use crate::decision::Stop;
-use crate::record::{IndexKey, Key, TokenType, TokenV1, UsageV1, key};
 use crate::token::tan;
 use crate::user::user_input::to_nfc;
-use crate::user::{Owner, Serial, UserEntry};
 
 /// A request that changes more tokens archives their counters under [`Holder::Bulk`].
 const BULK_CHANGES: usize = 2_000;

@@ -1,17 +1,10 @@
 //! One-time links that let users set up a pending token.
 
-use tessera_texts::text;
-
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::person::block;
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
-use crate::decision::{Refusal, Stop};
 use crate::record::{SessionStage, SessionV1};
-use crate::secret::SecretText;
-use crate::time::UnixMillis;
-use crate::user::Serial;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invitation {

@@ -3,17 +3,14 @@
 
 use super::pending::EnrollmentOrigin;
 use crate::context::view::TokenChange;
-use crate::context::{Context, Intent};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions;
 use crate::decide::stored::tokens::change_token;
-use crate::decision::Stop;
 use crate::policy::catalogue::authentication::FIDO2_WITHOUT_PASSWORD;
-use crate::record::{InfoValue, Key, TokenType, TokenV1};
-use crate::state::StateRead;
+use crate::record::InfoValue;
 use crate::token::fido2;
-use crate::user::Serial;
 
 /// The token info key of the [`Standing`]. It is absent from migrated passkeys.
 pub(crate) const PASSWORD_SHOWN_KEY: &str = "password_shown";

@@ -3,28 +3,20 @@
 //! Like any token that awaits verification, a pending token is disabled until its first valid response. In addition, a
 //! new enrollment replaces an abandoned one, and the finished token may replace an older token.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use super::draft::load_draft;
 use crate::algo::seed;
 use crate::audit::REPLACES_TOKEN;
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::enrollment::draft::{EnrolledToken, finish_enrollment};
 use crate::decide::enrollment::policies::{EnrollmentScope, app_labels, check_realm_limits};
 use crate::decide::person::factor::is_unverified;
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions;
 use crate::decide::stored::tokens::{change_token, remove_token};
-use crate::decision::{Refusal, Stop};
 use crate::named_enum;
-use crate::record::{
-    IndexKey, InfoValue, Record, SessionStage, TokenType, TokenV1, UNVERIFIED_KEY, token_info,
-};
-use crate::time::UnixMillis;
+use crate::record::{InfoValue, SessionStage, UNVERIFIED_KEY};
 use crate::token::init::Init;
 use crate::token::seed_text;
-use crate::user::{Owner, Serial};
 
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
 const ORIGIN_KEY: &str = "begun_by";

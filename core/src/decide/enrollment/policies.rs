@@ -1,27 +1,18 @@
 //! Applies policies of scope `enrollment` to new tokens: token limits, PINs and authenticator app labels.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use tessera_texts::text;
-
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::pin::store_pin;
 use crate::decide::policy_lookup::{PolicyTarget, named_value, resolve_owner_or_fail, value};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 use crate::message::template::fill;
-use crate::policy::Scope;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::enrollment::{
     MAXTOKEN, OTP_PIN_ENCRYPT, OTP_PIN_RANDOM, OTP_PIN_RANDOM_CONTENT, TOKENCOUNT, TOKENISSUER, TOKENLABEL,
     max_token_action_for_type,
 };
 use crate::policy::value::ActionValue;
-use crate::record::{IndexKey, Pin, TokenType, TokenV1};
-use crate::resolver::resolver_name::name_of;
-use crate::secret::{SecretText, random};
+use crate::secret::random;
 use crate::state::serials;
-use crate::user::{RealmName, Serial};
 
 /// In realms with up to this many tokens, every counted token is recorded as a transaction precondition.
 ///

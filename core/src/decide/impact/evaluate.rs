@@ -1,8 +1,5 @@
 //! Runs each distinct login before and after a draft, and compares the outcomes.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use smol_str::SmolStr;
 
 use super::Draft;
@@ -12,19 +9,13 @@ use super::report::{Effect, Impact, Omission, Person, Service, Uncertainty};
 use super::unevaluated::unevaluated_changes;
 use crate::audit::account::account_of;
 use crate::audit::distinct_logins::DistinctLogins;
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decide::login::dry_run::{Acceptance, Client, DryRun, Outcome, Rejection, Report};
+use crate::decide::prelude::*;
 use crate::decide::rights::granted_realms;
-use crate::decision::Stop;
-use crate::decision::facts::{Answer, Question, is_api_key};
-use crate::policy::Scope;
-use crate::policy::catalogue::access::SystemRight;
+use crate::decision::facts::{Answer, is_api_key};
 use crate::policy::catalogue::admin::CHECK_STATUS;
-use crate::record::{FirstFactor, TokenType};
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::user::RealmName;
+use crate::record::FirstFactor;
 
 /// The number of pairs of person and client that take a few seconds.
 const CASES_MAX: usize = 30_000;

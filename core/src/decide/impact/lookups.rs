@@ -1,17 +1,12 @@
 //! Answers the user lookups of many dry runs from the cached user lists.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use super::Draft;
 use super::report::Uncertainty;
 use crate::audit::distinct_logins::DistinctLogin;
-use crate::context::Context;
-use crate::decision::Stop;
-use crate::decision::facts::{Answer, LongList, Question};
-use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver, name_of};
+use crate::decide::prelude::*;
+use crate::decision::facts::{Answer, LongList};
+use crate::resolver::resolver_name::ResolverRef;
 use crate::resolver::roster::{Freshness, Roster, RosterUser};
-use crate::user::ResolverSpec;
 use crate::user::user_input::to_nfc;
 
 /// Limits the load on the directories where the lists are not enough.

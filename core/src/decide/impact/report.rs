@@ -1,9 +1,7 @@
 //! Whose logins a change would affect, and how.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use crate::audit::reason::FailureReason;
-use crate::user::{ApplicationName, RadiusClientName, RealmName};
+use crate::decide::prelude::*;
+use crate::user::{ApplicationName, RadiusClientName};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Impact {

@@ -2,12 +2,10 @@
 //!
 //! The lists name the exceptions, so a new setting or login action counts as not evaluated.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::Draft;
 use super::report::Omission;
-use crate::configuration::{ALIAS_PREFIX, Configuration};
-use crate::policy::Scope;
+use crate::configuration::ALIAS_PREFIX;
+use crate::decide::prelude::*;
 use crate::policy::action_syntax::RawValue;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 use crate::settings::{DEFAULT_REALM, MODIFIED_KEY};

@@ -3,19 +3,14 @@
 use super::rules::{Change, Step, confirm};
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
-use crate::context::{Context, Request};
 use crate::decide::directory::departed::Logins;
 use crate::decide::person::departure;
 use crate::decide::policy_lookup::realm_of_owner;
+use crate::decide::prelude::*;
 use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::revocation::revoke_inactive;
 use crate::decide::tokens::undo_journal;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::record::{LeaverMarkV1, OperationV1, UndoAction, key};
-use crate::resolver::resolver_name::name_of;
-use crate::time::UnixMillis;
-use crate::user::{Owner, RealmName, ResolverSpec, UserId};
+use crate::record::{LeaverMarkV1, OperationV1, UndoAction};
 
 /// Applies the changes that are still due, and returns their number. A login since the planning saves its token.
 #[derive(Clone, Debug)]

@@ -1,6 +1,5 @@
 //! Finds what a run would change, and decides whether that needs approval.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::ControlFlow;
 
@@ -8,20 +7,16 @@ use sha2::{Digest as _, Sha256};
 
 use super::apply::RecordDepartures;
 use super::rules::{BATCH_SIZE, Candidate, Change, Confirmed, Rules, Step, confirm};
-use crate::context::{Context, Request};
 use crate::decide::directory::departed::complete_roster;
 use crate::decide::directory::known_logins::recorded_login;
 use crate::decide::directory::roster_search::prefetch_rosters;
 use crate::decide::directory::subject;
 use crate::decide::person::departure;
+use crate::decide::prelude::*;
 use crate::decide::usage::idle::stored_mark;
-use crate::decision::Stop;
 use crate::decision::facts::LongList;
 use crate::record::{DirectoryProblem, LeaverReason, LeaversRunV1, OwnerHead, PlanId};
-use crate::resolver::resolver_name::is_local_admin_resolver;
 use crate::resolver::roster::{Freshness, Roster};
-use crate::time::UnixMillis;
-use crate::user::{ResolverSpec, UserId};
 
 /// If an ID is a name, only an administrator can end the suspension. More such departures than this may be a wrong filter, so
 /// they are left to the approved run, which disables the tokens.

@@ -1,20 +1,13 @@
 //! What the job does with one token.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use crate::context::Context;
 use crate::decide::directory::departed::Logins;
 use crate::decide::directory::known_logins::last_known_login;
+use crate::decide::prelude::*;
 use crate::decide::rights::protected_owners;
 use crate::decide::tokens::revocation::is_enrolled;
 use crate::decide::usage::idle::{IdlePeriod, stored_mark};
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
 use crate::named_enum;
-use crate::record::{LeaverMarkV1, LeaverReason, TokenHead, TokenType, TokenV1, UsageV1};
-use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::time::UnixMillis;
-use crate::user::{Owner, ResolverSpec, Serial, UserId};
+use crate::record::{LeaverMarkV1, LeaverReason, TokenHead};
 
 /// Tokens per transaction. Each owner may need a few lookups, and a request's lookups are limited.
 pub const BATCH_SIZE: usize = 100;

@@ -1,22 +1,14 @@
 //! When the job runs, who may start it, and the report of its last run.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::{GrantedRealms, granted_realms, require_all_rights};
 use crate::decide::usage::idle::job_state;
 use crate::decide::usage::last_access::precision_seconds;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin;
-use crate::record::{Key, LeaversRunV1, LeaversV1, PlanId, key};
-use crate::resolver::resolver_name::name_of;
+use crate::record::{LeaversRunV1, LeaversV1, PlanId};
 use crate::settings::Settings;
 use crate::settings::leavers::DAY_SECONDS;
-use crate::state::{StateRead, is_level_current};
-use crate::time::UnixMillis;
+use crate::state::is_level_current;
 
 #[must_use]
 pub fn is_due(job: &LeaversV1, settings: &Settings, now: UnixMillis) -> bool {

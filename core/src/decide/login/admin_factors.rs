@@ -1,16 +1,12 @@
 //! Which second factor an administrator needs. Only their own tokens count, and the rules for regular users do not apply.
 
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::person::administrator::find_account;
 use crate::decide::person::administrator::{awaits_first_token, exemption, has_token, is_self_enrolled};
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::policy_lookup::{PolicyTarget, subject};
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::lacks_role;
-use crate::decision::Stop;
-use crate::record::Key;
-use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::user::Serial;
 
 #[derive(Debug)]
 pub(crate) enum Requirement {

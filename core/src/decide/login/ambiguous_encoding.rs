@@ -8,17 +8,13 @@ use super::authorize::LoginUser;
 use super::privacyidea::{Credential, PrivacyideaCheck, PrivacyideaVerdict};
 use crate::audit::AuditRowV1;
 use crate::audit::reason::FailureReason::{
-    self, UnreadableInput, UserHasNoToken, WrongOtp, WrongPassword, WrongPin,
+    UnreadableInput, UserHasNoToken, WrongOtp, WrongPassword, WrongPin,
 };
 use crate::context::login_origin::LoginObservations;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::password;
-use crate::decision::facts::Question;
-use crate::decision::{Refusal, Stop};
-use crate::secret::SecretText;
+use crate::decide::prelude::*;
 use crate::secret::random::Random;
-use crate::user::TransactionId;
 
 const OTP_DIGITS_MIN: usize = 4;
 

@@ -8,23 +8,16 @@
 use crate::configuration::application::can_carry;
 use std::net::IpAddr;
 
-use crate::audit::reason::FailureReason;
-use crate::configuration::Configuration;
 use crate::configuration::application::{Application, LoginClient, admitting_command, is_second_factor};
-use crate::context::Context;
 use crate::decide::challenge::origin;
 use crate::decide::directory::user::{KnownUser, UserResolution, realms_of};
 use crate::decide::directory::{groups, subject};
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::person::factor::replaced_methods;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
+use crate::decide::prelude::*;
 use crate::decision::facts::Caller;
-use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::secret::Purpose;
+use crate::record::FirstFactor;
 use crate::token::forward;
-use crate::user::{RealmName, Serial, TransactionId};
 
 /// Determines the login's application from its connection, unless that is known already.
 pub(crate) fn identify(cx: &mut Context<'_>, radius_client: Option<&str>) {

@@ -32,36 +32,27 @@ mod response;
 mod state;
 mod wrong_otp_count;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use super::application;
 use super::authorize::implied_user;
 use super::grant::Evidence;
 use super::spent_tokens::retire;
 use super::verdict::{UsedToken, Verdict};
 use crate::audit::CHALLENGE_CREATED;
-use crate::audit::reason::FailureReason;
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::password::has_encoding_errors;
 use crate::decide::pin::{PinCheck, PinOtpSplit};
+use crate::decide::prelude::*;
 use crate::decide::protection;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::facts::Answer;
-use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
-use crate::record::{TokenV1, UsageV1, key};
-use crate::time::UnixMillis;
 use crate::token::{
     AnsweredChallenge, Attempt, LoginModes, ResponseMode, TokenError, Verification, apply_resync_update,
     forward,
 };
-use crate::user::Serial;
 use crate::user::user_input::is_garbled;
 
 use input::ChallengeTypes;

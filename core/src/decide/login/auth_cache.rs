@@ -1,8 +1,6 @@
 //! The `auth_cache` policy: accepts the same PIN and OTP again from the same client. VPN gateways send duplicate
 //! requests, and reauthenticate when a tunnel rekeys.
 
-use std::sync::Arc;
-
 use data_encoding::HEXLOWER;
 
 use super::attempt::append_audit_detail;
@@ -10,20 +8,16 @@ use super::check_request::Check;
 use super::idempotency::fingerprint;
 use super::verdict::{UsedToken, Verdict};
 use super::without_pin::{effective_token, is_usable_by};
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::policy_lookup::{PolicyTarget, value};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authentication::AUTH_CACHE;
 use crate::policy::value::{AuthCache, OtpPinMode};
-use crate::record::{CachedLoginV1, TokenV1, key};
-use crate::secret::SecretText;
+use crate::record::CachedLoginV1;
 use crate::token::LoginModes;
-use crate::user::Serial;
 
 /// The cache slot for one combination of credential, user and client.
 pub(super) struct CacheSlot<'a> {

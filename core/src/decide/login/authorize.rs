@@ -1,7 +1,5 @@
 //! Applies `authorization` policies to a login: the realm to search, and whether the user and token are allowed.
 
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, forwarded, origin};
 use crate::decide::directory::user::{
@@ -11,18 +9,16 @@ use crate::decide::person::{account_status, block};
 use crate::decide::policy_lookup::{
     PolicyTarget, has_explicit_realm, realm_of_owner, resolve_owner, subject, value, value_for_entry_point,
 };
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::lacks_role;
-use crate::decision::{LoginSubject, Refusal, Stop};
+use crate::decision::LoginSubject;
+use crate::policy::Identity;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, SETREALM, TOKENTYPE};
 use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::query::Authorization;
 use crate::policy::value::{ActionValue, words};
-use crate::policy::{Identity, Scope};
-use crate::record::{EntryPoint, TokenType};
-use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
 use crate::user::user_input::to_nfc;
-use crate::user::{Owner, RealmName, Serial};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LoginUser {

@@ -6,13 +6,10 @@
 
 use crate::context::assumption::TokenlessRule;
 use crate::decide::login::verdict::UsedToken;
-use crate::decision::availability::Availability;
-use std::sync::Arc;
 
 use super::attempt::append_audit_detail;
 use super::check_request::Check;
 use super::verdict::Verdict;
-use crate::context::Context;
 use crate::decide::challenge::is_probably_challenge_response;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::key_counters::was_used_by_owner;
@@ -21,22 +18,18 @@ use crate::decide::password::{self, OtpFormat, PasswordResult};
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::pin::{PinOtpSplit, store_pin};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
+use crate::decide::prelude::*;
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
-use crate::decision::facts::Question;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PASSTHRU;
 use crate::policy::catalogue::enrollment::{
     AUTOASSIGNMENT, AUTOASSIGNMENT_FORWARD, AUTOASSIGNMENT_FROM_REALM, AUTOASSIGNMENT_WITHOUT_PASSWORD,
     IGNORE_AUTOASSIGNMENT_PIN,
 };
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, IndexKey, Pin, TokenType, TokenV1, UsageV1};
-use crate::secret::SecretText;
 use crate::settings::Settings;
 use crate::state::stored_tokens;
 use crate::token::{Attempt, Proof, Verification, autoassignment_query, is_accepted};
-use crate::user::{RealmName, Serial};
 
 /// Maximum number of unassigned tokens to try per login. If the realm has more, nothing is assigned. The request is
 /// unauthenticated and could otherwise tie up the node.

@@ -2,17 +2,11 @@
 //!
 //! For an app or a passkey, the challenge carries the setup data, or says that a link was sent.
 
-use std::collections::BTreeMap;
-
-use tessera_texts::text;
-
 use super::attempt::append_audit_detail;
 use super::autoassign::verified_password;
 use super::check_request::Check;
 use super::verdict::{UsedToken, Verdict};
 use super::without_pin;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::context::assumption::TokenlessRule;
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::origin::{self, Responder};
@@ -30,18 +24,15 @@ use crate::decide::messages::outbox::{DeliveryMode, PreparedMessage, enqueue, se
 use crate::decide::person::account_status;
 use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, resolve_owner, value};
+use crate::decide::prelude::*;
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
 use crate::decide::stored::sessions;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::AUTOENROLLMENT as NOTIFY_AUTOENROLLMENT;
 use crate::policy::catalogue::enrollment::{AUTOENROLLMENT, AUTOENROLLMENT_LINK};
 use crate::policy::value::words;
-use crate::record::TokenType;
-use crate::secret::SecretText;
 use crate::settings::branding::mail::MailKind;
 use crate::token::init::{EnrollmentDetail, Init, SeedSource};
 use crate::token::{Attribute, NewChallenge, serial};
-use crate::user::Serial;
 
 /// Enrolls and challenges a new token if the password is correct, or accepts the first valid response from a new app or
 /// passkey. Returns `None` if the policy does not apply.

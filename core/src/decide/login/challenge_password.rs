@@ -3,13 +3,11 @@
 //! The login that opens it leaves a marker with a keyed hash of what the directory reports about the password.
 
 use super::verdict::Verdict;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::challenge::forwarded;
+use crate::decide::prelude::*;
 use crate::decide::stored::session_check::{ask_password_version, password_version};
-use crate::decision::Stop;
-use crate::decision::facts::{Answer, Question};
-use crate::record::{ReplyV1, key};
+use crate::decision::facts::Answer;
+use crate::record::ReplyV1;
 
 /// The keys of real replies are hexadecimal, so no client can ask for this one.
 fn marker_key(transaction: &str) -> key::Reply {

@@ -1,14 +1,11 @@
 //! Login request parameters.
 
-use std::collections::BTreeMap;
-
 use crate::algo::chap::{ChapResponse, MsChapSession};
 use crate::decide::auth_context::LoginSource;
 use crate::decide::directory::user::{UserParams, non_empty};
+use crate::decide::prelude::*;
 use crate::decision::upstream_request::PluginRequest;
-use crate::record::TokenType;
-use crate::secret::{SecretText, constant_time_eq};
-use crate::user::Serial;
+use crate::secret::constant_time_eq;
 
 /// `validate/check` and related endpoints: authenticates a user.
 #[derive(Clone, Debug, Default)]

@@ -13,21 +13,17 @@ use super::forward_server::is_forwarded;
 use super::verdict::Verdict;
 use super::without_pin::effective_token;
 use crate::algo::chap::ChapResponse;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::password::OtpFormat;
 use crate::decide::person::factor::is_unverified;
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::{PolicyTarget, value};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authentication::{OTP_SEPARATOR, RADIUS_CHAP};
 use crate::policy::value::{OtpPinMode, OtpSeparator};
-use crate::record::{Pin, TokenType};
-use crate::secret::{Purpose, SealError, SecretText};
+use crate::secret::SealError;
 use crate::token::{Attempt, TokenError, forward};
-use crate::user::Serial;
 use crate::user::user_input::unicode_forms;
 
 /// Keywords that a user can enter to request a challenge from a specific token type.

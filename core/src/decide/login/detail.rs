@@ -6,15 +6,11 @@ pub use super::verdict::{LoginDetail, SuccessDetail};
 use super::verdict::{UsedToken, Verdict};
 use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::reply_attribute::ReplyAttribute;
-use crate::audit::reason::FailureReason;
 use crate::configuration::application::Application;
-use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decide::directory::user::{KnownUser, UserResolution};
 use crate::decide::policy_lookup::{PolicyTarget, all_values, is_set, resolve_owner};
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::policy::Scope;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authorization::{DETAIL_ON_FAIL, DETAIL_ON_SUCCESS, RADIUS_REPLY};
 use crate::policy::radius_reply::{RadiusReply, Template};
 

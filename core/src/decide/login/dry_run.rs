@@ -10,26 +10,20 @@ pub mod overview;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
-use std::sync::Arc;
 
 use self::attempt::SimulatedLogin;
 use crate::algo::radius::nas_identifier::NasKey;
-use crate::audit::reason::FailureReason;
-use crate::configuration::Configuration;
 use crate::configuration::application::LoginClient;
 use crate::configuration::radius_client::clients_for_address;
-use crate::context::Context;
 use crate::context::assumption::TokenlessRule;
 use crate::decide::directory::user::{UserParams, UserResolution};
-use crate::decision::facts::{Answer, ClientKind, Facts, Question};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
+use crate::decision::facts::{Answer, ClientKind, Facts};
 use crate::message::RecipientProblem;
 use crate::policy::condition::client::RequestClient;
-use crate::policy::{Policy, Scope};
-use crate::record::{FirstFactor, TokenType};
-use crate::user::{ApplicationName, RadiusClientName, Serial};
+use crate::record::FirstFactor;
+use crate::user::{ApplicationName, RadiusClientName};
 
 /// Maximum number of addresses to try for an application that has none.
 const ADDRESSES_MAX: usize = 128;

@@ -4,27 +4,23 @@
 //! Learning never changes the reply, counts a failure or sends a message. For that reason it does not use
 //! [`super::attempt`].
 
-use std::sync::Arc;
-
 use super::check_request::Check;
 use super::forward_server::{local_copy, policy, suggests_token};
 use super::tokenless_user::{has_local_rule, is_explained_by_exemption};
 use super::verdict::{UsedToken, Verdict};
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::foreign_pin;
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::person::required::record_upstream_factor;
 use crate::decide::pin::{PinCheck, PinOtpSplit, otp_pin_mode};
+use crate::decide::prelude::*;
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
-use crate::decision::facts::Question;
-use crate::decision::{Defect, Stop};
+use crate::decision::Defect;
 use crate::policy::value::OtpPinMode;
-use crate::record::{LearnedLoginsV1, TokenType, TokenV1, key};
+use crate::record::LearnedLoginsV1;
 use crate::token::{Attempt, LoginModes, Proof, ResponseMode, Verification, forward, pw};
-use crate::user::Serial;
 
 /// How long a user's statistics are kept after their last forwarded login.
 const STATISTICS_SECONDS: u64 = 90 * 86_400;

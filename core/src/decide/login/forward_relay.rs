@@ -12,21 +12,15 @@ use super::grant::{Claim, Evidence};
 use super::pipeline::{Extras, Login};
 use super::verdict::{LoginDetail, Verdict};
 use crate::audit::CHALLENGE_CREATED;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::{find_by_transaction, forwarded, origin};
 use crate::decide::directory::user::{KnownUser, UserResolution, tokens_of};
 use crate::decide::person::required::record_upstream_factor;
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_serials;
-use crate::decision::availability::Availability;
-use crate::decision::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
+use crate::decision::facts::{ForwardedLogin, RemoteReply, RemoteServer};
 use crate::decision::upstream_reply::{is_success, reports_outage};
 use crate::decision::upstream_request::Endpoint;
-use crate::decision::{Refusal, Stop};
-use crate::record::EntryPoint;
-use crate::secret::SecretText;
-use crate::user::Serial;
 
 /// privacyIDEA's error code for a token that may no longer be used offline.
 const REFILL_DENIED: i64 = 905;

@@ -4,12 +4,9 @@
 //! `Admission::grant` turns into a [`Grant`].
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
 use super::application;
 use super::authorize::{LoginUser, may_log_in, policy_violation};
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::context::entry_rules::Authorization;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::known_logins::record_token_login;
@@ -20,12 +17,11 @@ use crate::decide::person::administrator::is_in_grace_period;
 use crate::decide::person::departure;
 use crate::decide::person::enrollment::Enrollment;
 use crate::decide::person::required::{has_lost_forwarding, is_forwarding_blocked};
+use crate::decide::prelude::*;
 use crate::decide::protection;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
-use crate::decision::{Refusal, Stop};
+use crate::record::ReplyV1;
 use crate::record::token_info::is_valid_at;
-use crate::record::{EntryPoint, ReplyV1, TokenV1, UsageV1};
-use crate::user::{RealmName, Serial};
 
 /// A successful login. No other module can construct one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

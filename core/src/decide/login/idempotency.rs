@@ -4,8 +4,6 @@
 //! advances the counter therefore also stores the reply. The stored reply is returned only to the same client address,
 //! for an identical request including the password, and only for [`REPLY_TTL_SECONDS`].
 
-use std::sync::Arc;
-
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -17,17 +15,15 @@ use super::grant::Grant;
 use super::offline::OfflineData;
 use super::verdict::{LoginDetail, LoginOutcome, LoginStatus, UsedToken, Verdict};
 use crate::audit::detail::Step;
-use crate::context::Context;
 use crate::decide::auth_context::CallingStation;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
 use crate::decide::directory::user::{UserParams, identify_user};
-use crate::decision::facts::{Question, held_reservation};
+use crate::decide::prelude::*;
+use crate::decision::Effect;
+use crate::decision::facts::held_reservation;
 use crate::decision::reservation::Reservation;
-use crate::decision::{Effect, Refusal, Stop};
-use crate::record::{ChallengeAttributeV1, IssuedChallengeV1, Key, ReplyV1, TokenType, key};
-use crate::secret::SecretText;
+use crate::record::{ChallengeAttributeV1, IssuedChallengeV1, ReplyV1};
 use crate::token::Attribute;
-use crate::user::{Serial, TransactionId};
 
 /// How long a reply is stored. This is just long enough to cover retries, because anyone who captured the request could
 /// also fetch the reply.

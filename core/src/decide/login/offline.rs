@@ -2,15 +2,12 @@
 
 use serde_json::Value;
 
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authentication::SUPPORT_OFFLINE;
 use crate::policy::value::WordList;
-use crate::record::TokenV1;
 use crate::token::forward;
-use crate::user::Serial;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OfflineData {

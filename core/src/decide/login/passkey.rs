@@ -12,24 +12,19 @@ use super::idempotency::Retry;
 use super::pipeline::{Extras, Login};
 use super::verdict::{LoginOutcome, Verdict};
 use super::{admin_factors, application};
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, UserParams, tokens_of};
 use crate::decide::enrollment::passkey_standing;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
-use crate::decision::{Refusal, Stop};
-use crate::policy::Scope;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
 use crate::policy::value::{ActionValue, OtpPinMode, words};
-use crate::record::{ChallengeV1, EntryPoint, IndexKey, Key, RevocationV1, TokenType, key};
-use crate::secret::{SealError, SecretText, constant_time_eq};
+use crate::record::{ChallengeV1, RevocationV1};
+use crate::secret::{SealError, constant_time_eq};
 use crate::text::base64url;
-use crate::time::UnixMillis;
 use crate::token::AnsweredChallenge;
 use crate::token::challenge::capitalize;
 use crate::token::fido2::{Assertion, Fido2Challenge, PASSWORDLESS_VERIFICATION, passkey_domain};
-use crate::user::{RealmName, Serial, TransactionId};
 
 /// `validate/initialize`: issues a challenge that any passkey can answer.
 #[derive(Clone, Debug, Default)]

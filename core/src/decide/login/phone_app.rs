@@ -1,24 +1,16 @@
 //! Requests from phone apps: pairing, push responses, and the privacyIDEA Authenticator's other calls.
 
-use std::collections::BTreeMap;
-
 use super::attempt::{LoginInput, append_audit_detail, check_tokens};
 use crate::algo::phone::{PairingResponse, PhoneError, partition_of};
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::origin::Responder;
 use crate::decide::challenge::{self, StoredChallenge};
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decision::{Refusal, Stop, required};
-use crate::record::{EntryPoint, TokenType, TokenV1};
-use crate::secret::SecretText;
 use crate::token::phone::pairing::{self, existing_key};
 use crate::token::push::{
     Phone, PhoneEnrollment, PushChallengeData, PushResponse, is_fresh_timestamp, poll_entry,
 };
-use crate::user::{Serial, TransactionId};
-use std::sync::Arc;
 
 /// `validate/pair`: registers a phone's public key for a `qr` token, or for a `push` token used with LinOTP's app.
 #[derive(Clone, Debug, Default)]

@@ -19,11 +19,9 @@ use super::idempotency::{Retry, with_idempotency};
 use super::verdict::{LoginOutcome, LoginStatus, Verdict};
 use super::{application, challenge_password};
 use crate::audit::source::SourceNote;
-use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, CallingStation, LoginSource};
 use crate::decide::directory::user::KnownUser;
-use crate::decision::Stop;
-use crate::record::EntryPoint;
+use crate::decide::prelude::*;
 
 /// What a reply contains besides the result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

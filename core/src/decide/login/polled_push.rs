@@ -2,12 +2,10 @@
 //!
 //! A poll must leave the confirmation for the final check. The first poll that sees it therefore stores a marker.
 
-use crate::context::Context;
 use crate::decide::challenge;
-use crate::decision::Stop;
-use crate::record::{ReplyV1, TokenType, key};
+use crate::decide::prelude::*;
+use crate::record::ReplyV1;
 use crate::token::PhoneStatus;
-use crate::user::TransactionId;
 
 /// The keys of real replies are hexadecimal, so no client can ask for this one.
 fn marker_key(id: &TransactionId) -> key::Reply {

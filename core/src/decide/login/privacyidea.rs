@@ -3,8 +3,6 @@
 
 pub mod offline_refill;
 
-use std::collections::BTreeMap;
-
 use self::offline_refill::OfflineCredentials;
 use super::application::may_skip_first_factor;
 use super::attempt::{append_audit_detail, eligible_tokens};
@@ -19,20 +17,15 @@ use super::pipeline::{Extras, Login};
 use super::verdict::{LoginOutcome, Verdict};
 use super::without_pin::{self, effective_token, is_usable_by};
 use crate::audit::CHALLENGE_CREATED;
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, TokenToChallenge, origin};
 use crate::decide::directory::user::{KnownUser, UserParams, non_empty, tokens_of};
 use crate::decide::policy_lookup::{resolve_owner, resolve_owner_or_fail};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_user;
 use crate::decide::rights::token_selection::audit_serials;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
-use crate::record::{EntryPoint, TokenType, TokenV1};
-use crate::secret::SecretText;
 use crate::token::LoginModes;
-use crate::user::{Serial, TransactionId};
 
 #[derive(Clone, Debug)]
 pub enum Credential {

@@ -5,16 +5,12 @@
 
 use super::forward_server::is_forwarded;
 use super::without_pin::effective_token;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decide::prelude::*;
 use crate::decide::stored::message_quota::Quota;
-use crate::decision::Stop;
 use crate::policy::catalogue::authentication::PUSH_CONFIRMATION;
-use crate::record::TokenType;
 use crate::token::push::uses_privacyidea_app;
-use crate::user::Serial;
 
 /// Returns the tokens that one tap can approve, or `None` if there are none. The audit row then says why.
 ///

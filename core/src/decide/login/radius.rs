@@ -3,8 +3,6 @@
 use std::borrow::Cow;
 use std::net::IpAddr;
 
-use tessera_texts::text;
-
 use super::application;
 use super::authorize::LoginUser;
 use super::check_request::{Check, CredentialForm};
@@ -15,18 +13,12 @@ use super::pipeline::{Extras, Login};
 use super::verdict::{LoginDetail, Verdict};
 use crate::algo::chap::{ChapResponse, MsChapSession};
 use crate::algo::radius::nas_identifier::NasKey;
-use crate::audit::reason::FailureReason;
-use crate::configuration::Configuration;
 use crate::configuration::radius_client::RadiusClientEntry;
-use crate::context::{Context, Request};
 use crate::decide::auth_context::{CallingStation, LoginSource};
 use crate::decide::challenge::ChallengedToken;
 use crate::decide::directory::user::{UserParams, queue_key};
-use crate::decision::{Refusal, Stop};
-use crate::record::{EntryPoint, TokenType};
-use crate::secret::SecretText;
+use crate::decide::prelude::*;
 use crate::token::parse_push_prompt;
-use crate::user::{Serial, TransactionId};
 
 pub const ACTION: &str = "validate/radius";
 /// Maximum prompt length in bytes.

@@ -3,8 +3,7 @@
 use super::radius::find_radius_client;
 use crate::algo::radius::accounting::{AccountingEvent, AccountingStatus};
 use crate::audit::source::SourceNote;
-use crate::context::{Context, Request};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::user::RadiusClientName;
 
 pub const ACTION: &str = "radius/accounting";

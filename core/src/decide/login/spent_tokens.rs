@@ -1,19 +1,17 @@
 //! The tokens that a login disables or deletes: expired and used-up ones, and rollout tokens, which exist only to enroll
 //! other tokens.
 
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, resolve_owner};
+use crate::decide::prelude::*;
 use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::token_holder::applies_to_token;
 use crate::decide::usage::limits::{UnusableReason, scope_paths};
-use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{
     DELETE_ON_AUTHENTICATION_EXCEED, DISABLE_ON_AUTHENTICATION_EXCEED,
 };
 use crate::policy::catalogue::enrollment::PURGE_ROLLOUT_TOKEN;
-use crate::record::{InfoValue, TokenV1};
-use crate::user::Serial;
+use crate::record::InfoValue;
 
 /// Deletes the owner's rollout tokens after a login with a regular token, if a policy requires it.
 pub(crate) fn purge_rollout_tokens(

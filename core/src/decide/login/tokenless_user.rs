@@ -1,15 +1,11 @@
 //! Handles logins by users who have no token, or who do not exist.
 
-use std::collections::BTreeSet;
-
 use super::attempt::exempt;
 use super::check_request::Check;
 use super::forward_server::try_forward_without_token;
 use super::verdict::Verdict;
 use super::{autoassign, autoenroll};
 use crate::audit::login_method;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::context::assumption::{Assumption, TokenlessRule};
 use crate::context::view::View;
 use crate::decide::directory::outage::record_unchecked_password;
@@ -19,11 +15,9 @@ use crate::decide::password;
 use crate::decide::person::account_status::record_password_failure;
 use crate::decide::person::enrollment::{Enrollment, Reason, TokenOwnership};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
 use crate::policy::catalogue::enrollment::AUTOASSIGNMENT;
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::user::ResolverSpec;
 
 /// Handles a login by a user who has no token in this realm. The first matching rule wins.
 pub(crate) fn decide_login(

@@ -4,13 +4,11 @@
 
 use super::application;
 use crate::audit::detail::PUSH_CONFIRMED;
-use crate::audit::reason::FailureReason;
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::login::verdict::UsedToken;
 use crate::decide::person::account_status;
 use crate::decide::protection;
 use crate::decide::rights::token_selection::audit_realms;
-use crate::decision::{Refusal, Stop, required};
 
 use super::attempt::{LoginInput, append_audit_detail, check_login_if_decodable};
 use super::authorize::{LoginUser, implied_user};
@@ -24,18 +22,15 @@ use super::pipeline::{Extras, Login};
 use super::polled_push;
 use super::validate::filter_by_type;
 use super::verdict::{LoginDetail, Verdict};
-use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge;
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
+use crate::decide::prelude::*;
 use crate::decide::usage::lockout;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, TokenType};
-use crate::secret::SecretText;
-use crate::user::{RealmName, Serial, TransactionId};
 
 /// `validate/check_t`: verifies the answer to a challenge.
 ///

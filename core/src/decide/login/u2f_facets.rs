@@ -1,7 +1,6 @@
 //! `/u2f/valid_facets`: the origins from which U2F clients may use an application's keys.
 
-use crate::context::{Context, Request};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::token::u2f::facets;
 
 /// Lists the trusted facets of a realm, or of the default realm.

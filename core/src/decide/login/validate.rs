@@ -6,14 +6,12 @@ mod by_serial;
 
 use crate::audit::detail::Step;
 use crate::audit::login_method;
-use crate::audit::reason::FailureReason;
 use crate::context::assumption::TokenlessRule;
 use crate::decide::challenge::find_by_transaction;
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserParams, UserResolution, non_empty, queue_key, tokens_of,
 };
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
 use self::by_serial::find_by_serial;
 use super::attempt::{LoginInput, check_login_if_decodable, exempt, trigger_token_challenges};
@@ -27,17 +25,13 @@ use super::pipeline::{Extras, Login};
 use super::verdict::LoginOutcome;
 pub use super::verdict::{UsedToken, Verdict};
 use super::{application, autoassign, credential, forward_relay, push_only, tokenless_user};
-use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
 use crate::decide::person::factor::is_unverified;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_realms;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSH_WAIT;
-use crate::record::{EntryPoint, TokenType};
-use crate::secret::SecretText;
-use crate::user::{Serial, TransactionId};
 
 /// `validate/samlcheck`: a check that also returns the user's attributes.
 #[derive(Clone, Debug, Default)]

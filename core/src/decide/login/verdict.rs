@@ -1,22 +1,16 @@
 //! The result of a login.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 
 use super::authorize::LoginUser;
 use super::grant::{Evidence, Grant};
 use super::offline::OfflineData;
 use crate::algo::chap::MsChapSession;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::messages::compose::NOT_SENT;
-use crate::record::TokenType;
-use crate::secret::SecretText;
+use crate::decide::prelude::*;
 use crate::token::parse_push_prompt;
-use crate::user::{Serial, TransactionId};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum LoginStatus {

@@ -1,24 +1,17 @@
 //! Checks a second factor after the password, which makes the PIN unnecessary except for administrators.
 
-use std::sync::Arc;
-
 use super::attempt::LoginInput;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::pending;
 use crate::decide::login::attempt::check_login_if_decodable;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::person::factor::awaits_first_code;
+use crate::decide::prelude::*;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
-use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, TokenV1};
-use crate::secret::SecretText;
 use crate::token::forward;
-use crate::user::Serial;
 
 /// Returns the token that verifies OTPs: the forward target if there is one, otherwise `token` itself.
 pub(crate) fn effective_token(cx: &mut Context<'_>, token: &Arc<TokenV1>) -> Arc<TokenV1> {

@@ -10,16 +10,10 @@ use super::transaction::audit_realm;
 use super::verdict::{LoginDetail, Verdict};
 use super::without_pin;
 use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
-use crate::audit::reason::FailureReason;
 use crate::context::view::View;
-use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{UserLookup, user_by_id};
-use crate::decision::{Refusal, Stop};
-use crate::record::EntryPoint;
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::secret::SecretText;
-use crate::user::Serial;
+use crate::decide::prelude::*;
 use crate::user::user_input::strip_whitespace;
 
 /// `validate/check_yubikey`: verifies a Yubikey OTP, whose prefix identifies the token.

@@ -2,16 +2,11 @@
 //!
 //! The token types decide what to send and when.
 
-use std::collections::BTreeMap;
-
-use tessera_texts::text;
-
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, resolve_owner, value};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 use crate::message::template::{MailText, OTP_PLACEHOLDER, SmsText, VoiceCallText};
+use crate::policy::PolicySet;
 use crate::policy::action_syntax::RawValue;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authentication::{
@@ -20,9 +15,7 @@ use crate::policy::catalogue::authentication::{
     VOICE_LANGUAGE, VOICE_MESSAGE, VOICE_PROVIDER,
 };
 use crate::policy::value::words;
-use crate::policy::{Policy, PolicySet, Scope};
-use crate::record::{Channel, TokenV1, token_info};
-use crate::user::{PolicyName, ProviderName, RealmName};
+use crate::user::{PolicyName, ProviderName};
 
 /// The recipient of a message, for policy matching.
 #[derive(Clone, Debug)]

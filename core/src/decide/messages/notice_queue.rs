@@ -3,22 +3,12 @@
 //! A change only adds a record. The leader later looks up the address ([`PrepareNotices`]), sends the email and commits
 //! the result ([`FinishNotices`]). The outbox is not used, because it drops undeliverable messages and carries OTPs.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::notifications::compose_notice;
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 use crate::message::{OutgoingMessage, Urgency};
-use crate::record::{IndexKey, NoticeV1, key};
-use crate::resolver::resolver_name::name_of;
-use crate::state::StateRead;
-use crate::time::UnixMillis;
-use crate::user::{ResolverSpec, Serial, TransactionId};
+use crate::record::NoticeV1;
 
 /// The maximum number of notices per transaction. After a leader change, at most one batch is sent again.
 const BATCH_SIZE_MAX: usize = 25;

@@ -4,16 +4,13 @@ use tessera_texts::{Label, msg};
 
 use super::compose::{Recipient, notification_provider, providers};
 use super::outbox::PreparedMessage;
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::message::template::{Content, MailText, MessageBody};
 use crate::policy::catalogue::{Action, access};
-use crate::record::{Channel, NoticeV1, TokenEvent};
-use crate::secret::SecretText;
+use crate::record::{NoticeV1, TokenEvent};
 use crate::settings::branding::mail::{MailKind, MailTemplate};
-use crate::user::{ProviderName, Serial, TransactionId};
+use crate::user::ProviderName;
 
 impl TokenEvent {
     /// Returns the action of LinOTP's `notification` scope that asks for this notice and names its provider.

@@ -5,25 +5,22 @@
 //! that node dies, the leader takes over when the claim expires. A message is sent twice only if the outcome of the
 //! first delivery attempt is unknown, and both copies are identical.
 
-use tessera_texts::text;
-
-use crate::record::{ChallengeV1, Channel, IndexKey, Key, MessageV1, TokenV1, TypedKey, key};
-use std::collections::BTreeMap;
+use crate::record::{ChallengeV1, MessageV1, TypedKey};
 
 use super::compose::{NOT_SENT, Recipient, address, token_providers};
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Intent, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::stored::transaction_id::fresh_id;
-use crate::decision::{Effect, Refusal, Stop};
+use crate::decision::Effect;
 use crate::message::template::{Content, MailText, MessageBody};
 use crate::message::{OutgoingMessage, ProviderRef};
-use crate::secret::{Purpose, Sealed, SecretText};
-use crate::user::{ProviderName, Serial, TransactionId};
+use crate::secret::Sealed;
+use crate::user::ProviderName;
 
 pub const DELIVERY_TIMEOUT_SECONDS: u64 = 10;
 /// Duration of a node's claim on a message. Must exceed the delivery timeout.

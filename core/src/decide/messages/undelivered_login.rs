@@ -4,11 +4,8 @@
 use super::compose::NOT_SENT;
 use crate::audit::login_outcome::LoginResult;
 use crate::audit::{AuditLogRow, AuditRowV1};
-use crate::context::{Context, Request};
-use crate::decision::Stop;
-use crate::record::Key;
+use crate::decide::prelude::*;
 use crate::state::txn::Txn;
-use crate::user::TransactionId;
 
 #[derive(Clone, Debug)]
 pub struct ChallengedLogin {

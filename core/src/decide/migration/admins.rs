@@ -7,13 +7,10 @@ use super::outcome::{Outcome, finish_batch};
 use super::require_owner;
 use crate::algo::foreign_hash::ForeignHash;
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Intent, Request};
 use crate::decide::admins::local_accounts::validate_admin_login;
+use crate::decide::prelude::*;
 use crate::decide::users::realm::SetRealm;
-use crate::decision::{Refusal, Stop};
-use crate::record::{AdminV1, Key, MigratedItemV1, key};
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::secret::Purpose;
+use crate::record::{AdminV1, MigratedItemV1};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -7,8 +7,7 @@ use super::fields::Field;
 use super::require_owner;
 use super::source::SourceToken;
 use super::tokens::{ExistingToken, was_deleted};
-use crate::context::{Context, Request};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 
 #[derive(Clone, Debug, Default)]
 pub struct CompareTokens(pub Vec<SourceToken>);

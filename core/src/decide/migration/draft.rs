@@ -6,24 +6,20 @@
 use serde_json::Value;
 
 use super::source::{SourceOwner, SourcePin, SourceToken};
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::enrollment::draft::new_draft;
 use crate::decide::pin::{store_device_pin, store_pin};
+use crate::decide::prelude::*;
 use crate::decide::tokens::enroll::truncate_description;
 use crate::decide::tokens::import::check_parameters;
 use crate::decide::tokens::set_properties::WINDOW_MAX;
 use crate::decide::usage::limits::check_limits;
 use crate::decide::{foreign_pin, size_limits};
-use crate::decision::{Refusal, Stop, required};
 use crate::record::token_info::FORWARD_SERIAL;
-use crate::record::{InfoValue, Pin, ResolverKind, TokenInfo, TokenType, TokenV1, UsageV1, token_info};
+use crate::record::{InfoValue, TokenInfo};
 use crate::resolver::resolver_name;
-use crate::secret::Purpose;
-use crate::time::UnixMillis;
 use crate::token::init::{CardPins, Init, OcraParams, SeedSource, UpstreamParams};
 use crate::token::{SHARED_SECRET, TokenDraft, pw, serial, shared_secret_context, tan};
-use crate::user::{Owner, RealmName, ResolverName, Serial};
+use crate::user::ResolverName;
 
 /// Token info keys that are not copied, because they hold login state or a secret that is stored elsewhere.
 const DROPPED_KEYS: [&str; 8] = [

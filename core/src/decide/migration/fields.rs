@@ -6,11 +6,11 @@ use zeroize::Zeroizing;
 use super::source::{SourcePin, SourceToken};
 use crate::algo::foreign_hash::ForeignHash;
 use crate::decide::enrollment::passkey_standing::PASSWORD_SHOWN_KEY;
+use crate::decide::prelude::*;
 use crate::named_enum;
-use crate::record::{CREDENTIAL_ID, Fingerprint, InfoValue, MigratedTokenV1, Pin, TokenV1};
-use crate::secret::{KeyId, Keyring, Purpose, SealError, Sealed, constant_time_eq, hmac_sha256};
+use crate::record::{CREDENTIAL_ID, Fingerprint, InfoValue, MigratedTokenV1};
+use crate::secret::{KeyId, Keyring, SealError, Sealed, constant_time_eq, hmac_sha256};
 use crate::token::{SHARED_SECRET, pw};
-use crate::user::Serial;
 
 /// The token info keys that identify a security key, which has no seed.
 const DEVICE_KEYS: [&str; 2] = [CREDENTIAL_ID, "keyHandle"];

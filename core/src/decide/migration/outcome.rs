@@ -1,9 +1,6 @@
 //! The results of a batch.
 
-use std::collections::BTreeMap;
-
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {

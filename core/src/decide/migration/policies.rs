@@ -1,22 +1,17 @@
 //! `migration/policies`: writes all policies or none. A partial set could lock administrators out or drop a restriction.
 
-use std::collections::BTreeSet;
-
-use std::sync::Arc;
-
 use serde::Deserialize;
 
 use super::fields::{encode, fingerprint};
 use super::outcome::{Outcome, finish_batch};
 use super::require_owner;
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::mark_modified;
 use crate::decide::system::policy::{PolicyWriter, rename_legacy_actions};
-use crate::decision::{Refusal, Stop};
 use crate::policy::forward_server::{SEAL_CONTEXT, replace_sealed};
-use crate::record::{Fingerprint, MigratedItemV1, PolicyV1, key};
-use crate::secret::{KeyId, Keyring, Purpose, SealError, Sealed};
+use crate::record::{Fingerprint, MigratedItemV1, PolicyV1};
+use crate::secret::{KeyId, Keyring, SealError, Sealed};
 
 #[derive(Clone, Deserialize, derive_more::Debug)]
 // Omits the other fields, because `action` may contain a secret.

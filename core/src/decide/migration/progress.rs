@@ -1,7 +1,5 @@
 //! `migration/status` and `migration/changes`: report what has happened since the migration.
 
-use std::collections::BTreeSet;
-
 use tessera_proto::migration::{
     GetMigrationStatus, ListMigrationChanges, MigrationStatus, TokenChange, TokenChanges, TokenOrigin,
 };
@@ -9,13 +7,10 @@ use tessera_proto::migration::{
 use super::fields::{Field, FieldReader};
 use super::require_owner;
 use crate::algo::foreign_hash::ForeignHash;
-use crate::context::{Context, Request};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::decision::facts::LongList;
-use crate::record::{Key, LearnedLoginsV1, Pin, key, token_info};
-use crate::secret::Purpose;
+use crate::record::LearnedLoginsV1;
 use crate::token::{pw, tan};
-use crate::user::Serial;
 
 const EXAMPLES_MAX: usize = 100;
 /// The number of tokens per page in the list of changes.

@@ -1,21 +1,17 @@
 //! `migration/tokens`: creates and updates a batch of tokens in one transaction.
 
-use std::sync::Arc;
-
 use super::draft::{ConvertedToken, References, convert, parse_serial};
 use super::fields::{Field, FieldReader};
 use super::outcome::{Outcome, finish_batch};
 use super::require_owner;
 use super::source::SourceToken;
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Intent, Request};
 use crate::decide::otp_key::is_same_seed;
+use crate::decide::prelude::*;
 use crate::decide::usage::lockout;
-use crate::decision::{Refusal, Stop};
-use crate::record::{MigratedTokenV1, TokenType, TokenV1, UsageV1, key, token_info};
-use crate::secret::{SecretText, constant_time_eq};
+use crate::record::MigratedTokenV1;
+use crate::secret::constant_time_eq;
 use crate::token::{seed_text, tan};
-use crate::user::Serial;
 
 #[derive(Clone, Debug, Default)]
 pub struct MigrateTokens {

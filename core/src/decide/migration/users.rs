@@ -1,13 +1,9 @@
 //! `migration/users`: lists a resolver's users, so that a migration can try their logins before it writes anything.
 
-use std::sync::Arc;
-
 use super::require_owner;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::users::resolver::{SetResolver, draft_resolver};
-use crate::decision::facts::{Answer, LongList, Question};
-use crate::decision::{Refusal, Stop};
-use crate::resolver::resolver_name::name_of;
+use crate::decision::facts::{Answer, LongList};
 use crate::resolver::roster::{Freshness, Roster};
 
 /// Takes an unsaved definition, or only the name of a stored resolver.

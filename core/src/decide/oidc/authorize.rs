@@ -1,19 +1,16 @@
 //! The authorization endpoint: a code if the browser's session suffices, and otherwise the sign-in page.
 
-use std::sync::Arc;
-
 use super::request::{BrowserRequest, Exit, ValidRequest};
 use super::session::{OidcSession, hash};
-use crate::audit::reason::FailureReason;
 use crate::configuration::application::Application;
-use crate::context::{Context, Request};
 use crate::decide::login::grant::Grant;
 use crate::decide::login::pipeline::log_in_user;
 use crate::decide::login::verdict::Verdict;
+use crate::decide::prelude::*;
 use crate::decide::selfservice::login_page::{GetLoginPageInfo, LoginPageInfo};
 use crate::decide::stored::sessions::SessionKind;
-use crate::decision::{LoginSubject, Refusal, Stop};
-use crate::record::{AuthorizationV1, EntryPoint};
+use crate::decision::LoginSubject;
+use crate::record::AuthorizationV1;
 
 const CODE_SECONDS: u64 = 60;
 

@@ -2,21 +2,15 @@
 //!
 //! The sessions have rules of their own, but they end together, and those of users always belong to one person.
 
-use std::sync::Arc;
-
 use super::session;
 use crate::audit::account::account_of;
-use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::admins::stored_session::{EndSession, check_live, is_live};
+use crate::decide::prelude::*;
 use crate::decide::selfservice::sign_in::SignInFailure;
 use crate::decide::stored::sessions::{self, SessionKind};
-use crate::decision::Stop;
 use crate::decision::facts::{AdminSession, Administrator};
-use crate::record::{Key, SessionStage, SessionV1, UserSession};
-use crate::secret::SecretText;
-use crate::state::StateRead;
-use crate::time::UnixMillis;
+use crate::record::{SessionStage, SessionV1, UserSession};
 
 /// What a browser's cookies name. As a request, it signs the browser out, even while a resolver is down.
 #[derive(Clone, Debug, Default)]

@@ -4,13 +4,12 @@ use serde::Serialize;
 
 use super::session::OidcSession;
 use crate::configuration::application::Application;
-use crate::context::{Context, Request};
 use crate::decide::directory::group_names::{chosen_names, claimed_names};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
-use crate::decision::Stop;
-use crate::record::{ProofV1, ProvenFactor, ScopesV1, TokenType};
-use crate::secret::{SecretText, constant_time_eq};
+use crate::decide::prelude::*;
+use crate::record::{ProofV1, ProvenFactor, ScopesV1};
+use crate::secret::constant_time_eq;
 
 /// A claim is left out if its scope was not requested, or the directory has no value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

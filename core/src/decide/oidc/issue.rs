@@ -1,16 +1,13 @@
 //! What the grants of the token endpoint have in common: authenticating the client, and issuing its tokens.
 
-use std::sync::Arc;
-
 use super::claims::{IdTokenClaims, UserClaims, authentication_methods};
 use super::session::{OidcSession, hash};
 use crate::audit::source::SourceNote;
 use crate::configuration::application::{Application, hash_key};
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions;
-use crate::decision::{LoginSubject, Refusal, Stop};
-use crate::record::{AuthorizationV1, Key, OidcClientV1, ScopesV1, SigningAlgorithm};
-use crate::secret::SecretText;
+use crate::decision::LoginSubject;
+use crate::record::{AuthorizationV1, OidcClientV1, ScopesV1, SigningAlgorithm};
 use crate::text::base64url;
 
 #[derive(Clone, Debug)]

@@ -5,10 +5,9 @@
 use super::issue::{self, Client, Issuance, TokenClient, TokenError};
 use super::refresh;
 use super::session::{OidcSession, hash, is_live};
-use crate::context::{Context, Request};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::record::AuthorizationV1;
-use crate::secret::{SecretText, constant_time_eq};
+use crate::secret::constant_time_eq;
 
 #[derive(Clone, Debug)]
 pub struct RedeemCode {

@@ -6,11 +6,10 @@
 
 use super::issue::{self, Client, Issuance, TokenClient, TokenError};
 use super::session::{OidcSession, hash};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions;
-use crate::decision::Stop;
-use crate::record::{AuthorizationV1, Key, OidcClientV1, RefreshGrantV1, RotationV1, ScopesV1};
-use crate::secret::{SecretText, constant_time_eq, hmac_sha256};
+use crate::record::{AuthorizationV1, OidcClientV1, RefreshGrantV1, RotationV1, ScopesV1};
+use crate::secret::{constant_time_eq, hmac_sha256};
 use crate::text::base64url;
 
 const RETRY_SECONDS: u64 = 60;

@@ -2,15 +2,12 @@
 //!
 //! A request is never stored. The browser repeats it at every step, and every step validates it again.
 
-use std::sync::Arc;
-
 use data_encoding::BASE64URL_NOPAD;
 
 use crate::configuration::application::{Application, LoginClient};
-use crate::context::Context;
 use crate::decide::directory::subject;
+use crate::decide::prelude::*;
 use crate::record::{OidcClientV1, ProofV1, ScopesV1};
-use crate::secret::SecretText;
 use crate::text::percent::url_encode;
 use crate::text::url::Url;
 

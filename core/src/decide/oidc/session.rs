@@ -3,24 +3,18 @@
 //! A code or access token is `<session ID>.<secret>`. The ID is a hash of the cookie, so a client cannot derive the
 //! cookie from it.
 
-use std::sync::Arc;
-
 use sha2::{Digest as _, Sha256};
 
 use crate::audit::account::account_of;
 use crate::configuration::application::{Application, LoginClient};
-use crate::context::Context;
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::{self, Evidence};
+use crate::decide::prelude::*;
 use crate::decide::selfservice::session::is_verified_upstream;
 use crate::decide::stored::session_check::{self, StoredSession};
 use crate::decide::stored::sessions;
-use crate::decision::Stop;
-use crate::record::{
-    AuthorizationV1, Key, OidcSessionV1, ProofV1, ProvenFactor, RefreshGrantV1, UserSession,
-};
-use crate::secret::SecretText;
+use crate::record::{AuthorizationV1, OidcSessionV1, ProofV1, ProvenFactor, RefreshGrantV1, UserSession};
 use crate::text::base64url;
 use crate::user::ApplicationName;
 

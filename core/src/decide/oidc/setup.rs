@@ -5,15 +5,12 @@
 
 use super::request::BrowserRequest;
 use super::sign_in::{Progress, complete, pending, proof};
-use crate::context::{Context, Request};
 use crate::decide::login::grant::lasting_objection;
 use crate::decide::login::pipeline::log_in_user;
 use crate::decide::login::verdict::{UsedToken, Verdict};
+use crate::decide::prelude::*;
 use crate::decide::selfservice::proof::of_password;
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
-use crate::decision::{Refusal, Stop};
-use crate::record::EntryPoint;
-use crate::user::TransactionId;
 
 /// How long the setup may follow the password. The user may have to install an app first.
 const SETUP_SECONDS: u64 = 1800;

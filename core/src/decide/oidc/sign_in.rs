@@ -2,29 +2,22 @@
 //!
 //! The step that completes it also issues the code, so `prompt=login` and `max_age` need no stored marker.
 
-use std::sync::Arc;
-
 use super::authorize::issue_code;
 use super::request::{BrowserRequest, Exit, ValidRequest};
 use super::session::{self, OidcSession};
 use crate::audit::detail::Step;
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::{Evidence, Grant};
 use crate::decide::login::without_pin::effective_token;
+use crate::decide::prelude::*;
 use crate::decide::selfservice::proof::{of_passkey, of_password};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, SessionCredential};
 use crate::decide::selfservice::sign_in::{Credentials, SignInFailure};
 use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
-use crate::decision::{Refusal, Stop};
 use crate::record::{
-    EntryPoint, Key, OidcSessionV1, ProofV1, ProvenFactor, SessionProofV1, SessionStage, SessionV1,
-    UserSession,
+    OidcSessionV1, ProofV1, ProvenFactor, SessionProofV1, SessionStage, SessionV1, UserSession,
 };
-use crate::time::UnixMillis;
-use crate::user::{Serial, TransactionId};
 
 /// How long the second factor may follow the password.
 const PENDING_SECONDS: u64 = 600;

@@ -1,15 +1,12 @@
 //! OpenID Connect RP-Initiated Logout 1.0.
 
-use std::sync::Arc;
-
 use super::browser::{BrowserSessions, audit_sign_out};
 use super::request::{BrowserRequest, RequestError, is_registered, with_query};
 use super::session;
 use crate::configuration::application::LoginClient;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions::{self, SessionKind};
-use crate::decision::Stop;
-use crate::record::{Key, OidcSessionV1};
+use crate::record::OidcSessionV1;
 
 /// `oidc/logout`: ends all of the browser's sessions and the one that the hint names, with all their tokens. Works even if the
 /// resolver is down.

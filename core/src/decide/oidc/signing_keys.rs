@@ -3,22 +3,15 @@
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
-
 pub use tessera_proto::ListSigningKeys;
 use tessera_proto::SigningKey;
 use zeroize::Zeroizing;
 
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_all_rights;
-use crate::decision::Stop;
 use crate::named_enum;
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{SigningAlgorithm, SigningKeyV1, key};
-use crate::secret::Purpose;
-use crate::state::StateRead;
+use crate::record::{SigningAlgorithm, SigningKeyV1};
 use crate::text::base64url;
-use crate::time::UnixMillis;
 
 const DAY_SECONDS: u64 = 86_400;
 /// A new key is published this long before it signs, because clients cache the key set.

@@ -4,15 +4,11 @@
 //! A tag is useless without the cluster key. Even with the key, it cannot confirm a guess, because one in 256 strings
 //! of the right length matches.
 
-use std::sync::Arc;
-
 use zeroize::Zeroizing;
 
-use crate::context::Context;
-use crate::record::{PasswordHintV1, PasswordTag, key};
+use crate::decide::prelude::*;
+use crate::record::{PasswordHintV1, PasswordTag};
 use crate::secret::{Keyring, SealError};
-use crate::time::UnixMillis;
-use crate::user::Owner;
 
 /// How long the tag that identifies an accepted password is kept. A login renews the tag once half of this time has
 /// passed.

@@ -6,24 +6,18 @@
 //!
 //! Other restrictions, such as a locked account, apply only when the directory checks the password.
 
-use std::sync::Arc;
-
 use super::{block, departure};
 use crate::audit::account::account_of;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::directory::user::{KnownUser, realms_of};
 use crate::decide::directory::{
     UserLookup, is_deleted, look_up_elsewhere, outage, user_by_id, user_by_login,
 };
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::decision::facts::Answer;
+use crate::record::Parameter;
 use crate::record::token_info::is_valid_at;
-use crate::record::{Parameter, ResolverKind, TokenV1};
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::account::{AccountRestriction, DISABLED_FIELD, ENABLED_FIELD};
-use crate::user::{Owner, ResolverSpec, Serial, UserEntry};
 
 /// Evaluates the account status in a user's entry at the current time.
 fn check_entry(cx: &Context<'_>, entry: &UserEntry) -> Option<FailureReason> {

@@ -3,27 +3,19 @@
 //! Only a *certain* account's tokens prove the person's identity. A *possible* one merely rules out logins without a
 //! second factor, so a wrong match cannot let anyone in.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use super::coverage::{forwarded_realms, forwarding_realms};
 use super::coverage::{is_retired, related_realms, resolver_covers, scan_realms, was_valid_in};
 use super::factor::confirmed_tokens;
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::directory::known_logins::{KnownAccount, all_accounts_named, required_factor};
 use crate::decide::directory::links::Links;
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of};
 use crate::decide::directory::{
     LoginMatch, is_deleted, look_up_elsewhere, match_login, prefetch_login, resolver_history,
 };
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::decision::availability::Outage;
 use crate::named_enum;
-use crate::record::{IndexKey, Key};
-use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
 use crate::settings::organizations::Organizations;
-use crate::user::{Owner, RealmName, ResolverSpec};
 
 /// With a login, this is the ID under which its blocks are kept once someone else has the real one. No resolver knows it.
 pub(super) const SET_ASIDE: &str = "former account of ";

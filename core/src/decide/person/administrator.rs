@@ -4,23 +4,18 @@
 //!   to the configuration brings it back.
 //! * A policy names it and its realm with `mfa_login=false`, because a plugin can send only a password.
 
-use std::sync::Arc;
-
 use super::factor::{confirmed_tokens, is_factor};
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_login};
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::{local_account, local_identity};
-use crate::decision::Stop;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::condition::Specificity;
 use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::role::Holder;
 use crate::policy::{Directory, Identity, PolicySet, Subject};
-use crate::record::{GroupV1, Key, Record, TokenV1};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
-use crate::time::UnixMillis;
+use crate::record::GroupV1;
+use crate::user::PolicyName;
 use crate::user::group::MatchEffect;
-use crate::user::{Owner, PolicyName, ResolverSpec, Serial, UserEntry};
 
 /// The first Owner's [`Key::AdminRecovery`], which never expires.
 pub(crate) const FIRST_OWNER: Record = Record::AdminRecovery(UnixMillis(u64::MAX));

@@ -4,15 +4,11 @@
 //! rejected, but needs a second factor, because they may be the same person. Nothing that is done to that holder passes
 //! the block to them, or lifts it for its login.
 
-use std::sync::Arc;
-
 use super::accounts::{Match, Person, SET_ASIDE};
-use crate::context::Context;
 use crate::decide::directory::known_logins::{accounts_named, has_changed_hands};
 use crate::decide::directory::user::KnownUser;
-use crate::decision::Stop;
-use crate::record::{BlockV1, BlocksV1, Key, Record, key};
-use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
+use crate::decide::prelude::*;
+use crate::record::{BlockV1, BlocksV1};
 
 pub(crate) fn stored(cx: &mut Context<'_>, account: &Owner) -> Option<Arc<BlocksV1>> {
     // The cluster's first block may be one of this request.

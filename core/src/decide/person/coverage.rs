@@ -4,19 +4,14 @@
 //!
 //! A second factor may also be on a `forward_server`, in the realms whose logins a policy could forward.
 
-use std::collections::BTreeSet;
-
-use crate::context::Context;
 use crate::decide::directory::known_logins::required_factors;
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of};
 use crate::decide::directory::{is_deleted, look_up_elsewhere, resolver_history};
+use crate::decide::prelude::*;
 use crate::decide::rights::reach::placeholder_for;
-use crate::decision::Stop;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::{Identity, NO_REALM, Subject};
-use crate::record::{IndexKey, RequiredFactorV1, TokenV1};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
-use crate::user::{Owner, RealmName, ResolverSpec};
+use crate::record::RequiredFactorV1;
 
 /// Returns true if `realms` has this realm, or a deleted one of the same name.
 fn names_realm(realms: &[RealmName], realm: &RealmName) -> bool {

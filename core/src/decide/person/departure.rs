@@ -5,16 +5,13 @@
 //!
 //! The tokens stay as they are. An account that was dropped by mistake therefore works again as soon as it is back.
 
-use std::sync::Arc;
-
-use crate::context::Context;
 use crate::decide::directory::known_logins::record_token_login;
 use crate::decide::directory::known_logins::{accounts_named, has_changed_hands, recorded_login};
 use crate::decide::directory::subject::{self, hash_name};
 use crate::decide::directory::user::realms_of;
-use crate::record::{DepartureV1, IndexKey, Key, Recognition, Record, key};
-use crate::state::{StateRead, serials};
-use crate::user::{Owner, RealmName, Serial, UserEntry};
+use crate::decide::prelude::*;
+use crate::record::{DepartureV1, Recognition};
+use crate::state::serials;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Suspension {

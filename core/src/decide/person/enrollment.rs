@@ -3,15 +3,13 @@
 use super::accounts::{Match, Person};
 use super::factor::{awaits_first_use, confirmed_tokens, has_completed_enrollment, is_withdrawn};
 use super::{block, coverage, required};
-use crate::context::Context;
 use crate::decide::directory::known_logins::required_factor;
 use crate::decide::directory::user::{KnownUser, realms_of};
 use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::named_enum;
 use crate::policy::catalogue::Action;
 use crate::policy::value::ActionValue;
-use crate::user::{Owner, RealmName, ResolverSpec, Serial};
 
 /// Where a person has tokens, relative to the current realm. Variants are ordered from least to most restrictive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,17 +1,10 @@
 //! Which tokens count as a second factor: those that do not await their setup. Disabled and locked ones do, or someone who
 //! knows the password could lock the token and enroll another.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::record::token_info::{LOST, REPLACED_METHODS};
-use crate::record::{
-    IndexKey, PAIRING_STATE_KEY, TokenHead, TokenInfo, TokenType, TokenV1, UNVERIFIED_KEY, WAS_PAIRED_KEY,
-    token_info,
-};
-use crate::state::{StateRead, stored_tokens};
-use crate::user::{Owner, Serial};
+use crate::record::{PAIRING_STATE_KEY, TokenHead, TokenInfo, UNVERIFIED_KEY, WAS_PAIRED_KEY};
+use crate::state::stored_tokens;
 
 /// Pairing state in which a token cannot be paired until it is enabled or unpaired. Types without pairing states get an
 /// info key of this name.

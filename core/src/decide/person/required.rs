@@ -1,23 +1,17 @@
 //! Users who need a second factor although they have no token here.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use super::accounts::{Match, Person};
 use super::coverage;
 use super::factor::is_factor;
-use crate::context::Context;
 use crate::decide::directory::known_logins::{accounts_named, required_factor as stored, required_factors};
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, tokens_of};
 use crate::decide::directory::{is_deleted, look_up_elsewhere};
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
+use crate::decide::prelude::*;
 use crate::decide::rights::{GrantedRealms, granted_realms};
-use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::authentication::FORWARD_ON_NO_TOKEN;
-use crate::record::{Key, Record, RequiredFactorV1, TokenV1, key};
-use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
+use crate::record::RequiredFactorV1;
 
 pub(crate) fn read(cx: &mut Context<'_>, owner: &Owner) -> RequiredFactorV1 {
     cx.view.get(&key::RequiredFactor(owner.key_text())).map_or_else(|| empty(owner), Arc::unwrap_or_clone)

@@ -5,8 +5,7 @@ use std::net::IpAddr;
 use crate::audit::{AuditLogRow, AuditRowV1};
 use crate::configuration::application::LoginClient;
 use crate::context::login_origin::identifies;
-use crate::context::{Context, Request};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 
 pub const ACTION: &str = "protection/dropped";
 /// The senders with the most dropped rows get a summary row each. The others share one.

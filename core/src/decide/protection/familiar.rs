@@ -1,14 +1,9 @@
 //! The networks from which a user has logged in with a second factor.
 
-use std::sync::Arc;
-
-use crate::context::Context;
 use crate::context::login_origin::Familiarity;
 use crate::decide::person::factor::stored_factors;
-use crate::record::{FamiliarNetworksV1, LoginNetwork, TokenType, TokenV1, key};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
-use crate::user::Owner;
+use crate::decide::prelude::*;
+use crate::record::{FamiliarNetworksV1, LoginNetwork};
 
 /// Networks per user. A new one replaces the one that expires first.
 const NETWORKS_MAX: usize = 16;

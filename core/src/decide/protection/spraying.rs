@@ -4,16 +4,13 @@
 //! failures. Blocks are separate records, which a flood of new sources cannot evict.
 
 use std::net::IpAddr;
-use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
 
-use crate::audit::reason::FailureReason;
 use crate::audit::{AuditLogRow, AuditRowV1};
-use crate::context::Context;
 use crate::context::login_origin::Source;
-use crate::record::{IndexKey, SourceBlockV1, SourceFailuresV1, WatchedSourceV1, key};
-use crate::time::UnixMillis;
+use crate::decide::prelude::*;
+use crate::record::{SourceBlockV1, SourceFailuresV1, WatchedSourceV1};
 
 pub const BLOCK_ACTION: &str = "protection/block";
 pub const UNBLOCK_ACTION: &str = "protection/unblock";

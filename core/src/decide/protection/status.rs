@@ -3,10 +3,8 @@
 use std::net::IpAddr;
 
 use super::{familiar, unfamiliar};
-use crate::context::Context;
-use crate::record::{LoginNetwork, key};
-use crate::time::UnixMillis;
-use crate::user::{Owner, Serial};
+use crate::decide::prelude::*;
+use crate::record::LoginNetwork;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProtectionStatus {

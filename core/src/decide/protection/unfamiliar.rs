@@ -2,15 +2,10 @@
 //!
 //! A successful login does not reset this counter, or each of the owner's logins would give an attacker new guesses.
 
-use std::sync::Arc;
-
 use super::familiar;
-use crate::context::Context;
 use crate::context::login_origin::Familiarity;
-use crate::record::{Key, LoginNetwork, Record, TokenHead, TokenV1, UnfamiliarFailuresV1, key};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
-use crate::user::{Owner, Serial};
+use crate::decide::prelude::*;
+use crate::record::{LoginNetwork, TokenHead, UnfamiliarFailuresV1};
 
 /// Failures are forgotten this long after the last one, or after the end of the last lock.
 const RETENTION_SECONDS: u64 = 30 * 86_400;

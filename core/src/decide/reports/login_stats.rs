@@ -1,11 +1,7 @@
 //! Permission to read the login statistics. The counts themselves come from the audit log.
 
-use tessera_texts::text;
-
-use crate::context::{Context, Request};
 use crate::decide::admins::own_permissions::{AdminView, GetOwnRights};
-use crate::decision::{Refusal, Stop};
-use crate::user::RealmName;
+use crate::decide::prelude::*;
 
 /// An administrator sees the logins of the realms in which they have this permission.
 pub const REQUIRED_RIGHT: &str = "admin/show";

@@ -2,25 +2,20 @@
 //!
 //! Changes are detected by inspecting each decision's writes, so individual requests do not have to report them.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use super::token_counts::{Counts, TokenCounter, TokenStatus, for_each_token_in_realm, is_in_realm};
 use crate::audit::detail::format_token_count;
 use crate::audit::{AuditLogRow, ReportRowV1};
 use crate::context::view::TokenChange;
-use crate::context::{Context, Request};
 use crate::decide::person::factor::{awaits_setup, stored_awaits_setup};
 use crate::decide::policy_lookup::local_time;
+use crate::decide::prelude::*;
 use crate::decide::rights::visible_realms;
-use crate::decision::Stop;
 use crate::policy::action_syntax::{RawValue, parse_items};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::{READ, TOKEN_STATUS, TOKEN_TOTAL, TOKEN_USER_TOTAL};
 use crate::policy::query::Lookup;
-use crate::policy::{NO_REALM, Scope, Subject};
-use crate::record::{IndexKey, ReportFloorsV1, TokenHead, TokenType, TokenV1, key};
-use crate::user::RealmName;
+use crate::policy::{NO_REALM, Subject};
+use crate::record::{ReportFloorsV1, TokenHead};
 
 /// Records the token counts if a request changed them. Sets `tokennum` in the audit row of an administrative call, and
 /// writes the report rows that policies require.

@@ -1,14 +1,11 @@
 //! Counts tokens and their owners by state, type and realm.
 
 use crate::policy::NO_REALM;
-use std::collections::{BTreeMap, BTreeSet};
 
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::granted_realms;
-use crate::decision::Stop;
-use crate::record::{IndexKey, OwnerHead, TokenHead, TokenType};
-use crate::state::{StateRead, stored_tokens};
-use crate::user::{Owner, RealmName};
+use crate::record::{OwnerHead, TokenHead};
+use crate::state::stored_tokens;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TokenStatus {

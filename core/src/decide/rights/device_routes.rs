@@ -1,15 +1,11 @@
 //! Finds the other tokens that accept the OTPs of a token's device.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use crate::context::Context;
 use crate::decide::otp_key::OtpKeys;
-use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{IndexKey, Key, TokenType, TokenV1};
+use crate::decide::prelude::*;
+use crate::record::token_info::FORWARD_SERIAL;
 use crate::state::{serials, stored_tokens};
-use crate::user::{Owner, Serial};
 
 /// An account with more tokens is not searched for duplicates, because enrolling them would take quadratic time.
 pub(crate) const OWNED_TOKENS_MAX: usize = 100;

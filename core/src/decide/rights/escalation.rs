@@ -7,29 +7,19 @@
 //! where they change who can log in (`token_effects.rs`), and never widen a token's reach as a side effect
 //! (`reach.rs`).
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::event_sinks::require_sink_rights;
 use super::grants::{Grants, local_identity};
 use super::protected_accounts::{
     limiting_grants, protected_account_error, require_all_rights, require_unprotected_tokens,
     require_unprotected_users,
 };
-use crate::configuration::Configuration;
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decision::facts::Administrator;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
-use crate::policy::{Identity, Policy, PolicyChanges, PolicySet, Scope};
-use crate::record::{Key, RealmV1, Record, key};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::policy::{Identity, PolicyChanges, PolicySet};
+use crate::record::RealmV1;
 use crate::settings::MODIFIED_KEY;
 use crate::settings::branding::{HIDE_CHECKLIST_KEY, NAME_KEY, is_branding_key};
-use crate::user::UserEntry;
 
 /// `right` is the access to the configuration that the request needs.
 pub(crate) fn check_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(), Stop> {

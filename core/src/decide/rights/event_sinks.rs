@@ -2,11 +2,9 @@
 
 use super::protected_accounts::require_all_rights;
 use super::system_wide::require;
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decision::facts::is_api_key;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::VIEW;
-use crate::record::key;
 
 /// A sink exports the whole audit log to any server, so the caller must be an Owner who may read that log.
 pub(crate) fn require_sink_rights(cx: &mut Context<'_>) -> Result<(), Stop> {

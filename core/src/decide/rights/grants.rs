@@ -1,18 +1,14 @@
 //! All permissions of an administrator, as a set that can be compared with another.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use crate::context::Context;
 use crate::decide::policy_lookup::{PolicyTarget, subject};
+use crate::decide::prelude::*;
 use crate::decision::facts::{Administrator, is_api_key};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, admin, cluster, definitions};
 use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::role::{Holder, PERMISSION_SCOPES};
-use crate::policy::{Identity, Policy, PolicySet, Scope, Subject};
-use crate::record::{IndexKey, Key, ResolverKind, key};
-use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
-use crate::user::{AdminLogin, Owner};
+use crate::policy::{Identity, PolicySet, Subject};
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
+use crate::user::AdminLogin;
 
 const ALL_REALMS: &str = "*";
 

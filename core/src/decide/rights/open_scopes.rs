@@ -1,16 +1,11 @@
 //! A scope without an active policy is open to every administrator, as in LinOTP. That serves the first Owner and migrated
 //! sites, so no change lets anyone else into such a scope.
 
-use tessera_texts::text;
-
 use super::grants::{Grants, local_holders, local_identity};
-use crate::context::{Context, Intent};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::Holder;
-use crate::policy::{Identity, PolicySet, Scope, Subject};
-use crate::record::key;
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::policy::{Identity, PolicySet, Subject};
 
 /// `after` has the policies that the request leaves.
 pub(super) fn check_writes(cx: &mut Context<'_>, after: &PolicySet) -> Result<(), Stop> {

@@ -1,25 +1,15 @@
 //! Protects an administrator's account from any administrator who lacks one of that account's permissions.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::grants::{Grants, local_admins, local_identity};
-use crate::context::{Context, Request};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::directory::{UserLookup, resolver_ref, user_by_id, user_by_login, users_by_id};
-use crate::decision::availability::Availability;
-use crate::decision::facts::{Administrator, Question};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
+use crate::decision::facts::Administrator;
+use crate::policy::Subject;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Holder, Role};
-use crate::policy::{Scope, Subject};
-use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{IndexKey, TokenType};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::record::token_info::FORWARD_SERIAL;
 use crate::state::stored_tokens;
-use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry, UserId};
 
 /// Maximum number of individual user lookups per request. Each takes up to two of its `Question`s.
 const LOOKUPS_MAX: usize = 400;

@@ -1,16 +1,8 @@
 //! The realms in which a token works.
 
-use std::collections::BTreeSet;
-
-use tessera_texts::text;
-
 use super::{GrantedRealms, permission_denied};
 use crate::context::view::TokenChange;
-use crate::context::{Context, Intent};
-use crate::decision::{Refusal, Stop};
-use crate::record::TokenV1;
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::user::{RealmName, Serial};
+use crate::decide::prelude::*;
 
 /// No realm name contains a colon, so creating the realm again does not revive its former tokens.
 const DELETED_PREFIX: &str = "deleted:";

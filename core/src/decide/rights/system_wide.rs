@@ -1,13 +1,8 @@
 //! Global permissions, which are independent of realms: configuration, audit log, tools, monitoring and cluster.
 
-use tessera_texts::text;
-
 use super::super::policy_lookup::{PolicyTarget, subject};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decision::facts::is_api_key;
-use crate::decision::{Refusal, Stop};
-use crate::policy::Scope;
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::{Action, access, cluster, definitions};
 
 /// The permission that a call requires. Every entry in the API route table specifies one.

@@ -3,19 +3,14 @@
 //! A permission in one of a token's realms is enough to describe, unlock, resynchronize or disable the token. Any other
 //! write can change who logs in with it, and needs the permission wherever the token works before and after.
 
-use std::collections::BTreeMap;
-
 use super::device_routes::{ForwardTokens, duplicates_of};
 use super::reach::Reach;
 use super::{GrantedRealms, granted_realms, require_system_right};
-use crate::context::Context;
 use crate::context::view::TokenChange;
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::Action;
-use crate::policy::catalogue::access::SystemRight;
+use crate::record::UNVERIFIED_KEY;
 use crate::record::token_info::LOST;
-use crate::record::{Key, Record, TokenV1, UNVERIFIED_KEY};
-use crate::user::Serial;
 
 /// Checks the token writes of an administrator's request against the permissions that admitted the request.
 pub(super) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {

@@ -3,18 +3,15 @@
 use crate::audit::account::account_of;
 use crate::text::wildcard::matches_pattern;
 use std::ops::ControlFlow;
-use std::sync::Arc;
 
 use super::{GrantedRealms, granted_realms};
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{
     UserLookup, UserParams, UserResolution, identify_user, tokens_of, user_by_id,
 };
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::{Action, admin};
-use crate::record::{TokenHead, TokenV1};
-use crate::user::{RealmName, Serial};
+use crate::record::TokenHead;
 
 /// Tokens changed per transaction, chosen so that their records, notices and preconditions fit in one log entry.
 const BATCH_SIZE: usize = 2500;

@@ -1,16 +1,12 @@
 //! Counts the users of applications.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use super::realm_users::{self, Member, RealmUsers, realms_with_visible_status};
 use crate::configuration::application::Application;
-use crate::context::Context;
 use crate::decide::directory::groups::is_listed_member;
 use crate::decide::login::application::has_pin;
+use crate::decide::prelude::*;
 use crate::decide::tokens::state::TokenState;
 use crate::decide::user_status::UserStatus;
-use crate::decision::Stop;
 use crate::record::{FirstFactor, GroupV1};
 use crate::resolver::roster::{Freshness, RosterUser};
 

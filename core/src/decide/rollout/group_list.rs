@@ -1,11 +1,8 @@
 //! Lists the groups of the realms whose users the caller may see.
 
-use std::collections::BTreeSet;
-
 use super::user_list::UserFilter;
-use crate::context::{Context, Request};
 use crate::decide::directory::groups::{self, GroupList};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::resolver::roster::Freshness;
 
 /// `admin/grouplist`.

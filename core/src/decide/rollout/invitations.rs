@@ -1,34 +1,28 @@
 //! Administrator requests for invitation jobs: start, list, remind and cancel.
 
-use std::sync::Arc;
-
 pub use tessera_proto::{ListInvitationJobs, ShowInvitationJob};
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
 use super::job_store::{RECIPIENTS_PER_CHUNK, chunk_key, read_chunk, read_job, write_job};
 use super::realm_users;
 use super::recipient::revoke_link;
 use super::user_list::UserFilter;
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::enrollment::link::link_base_url;
 use crate::decide::enrollment::pending::open_invitation;
+use crate::decide::prelude::*;
 use crate::decide::rights::{
     granted_realms, has_all_rights, permission_denied, require_any_realm, require_realm,
 };
 use crate::decide::stored::invitation_jobs::{all_jobs, job_key};
 use crate::decide::tokens::enrollment_link::INVITABLE_TYPES;
 use crate::decide::user_status::UserStatus;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{
-    Channel, InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
-    RecipientsV1, TokenType,
+    InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
+    RecipientsV1,
 };
 use crate::resolver::roster::Freshness;
-use crate::secret::Purpose;
-use crate::user::RealmName;
 
 pub const EMAILS_PER_MINUTE_MAX: u32 = 60_000;
 pub const VALID_DAYS_MAX: u32 = 30;

@@ -1,18 +1,13 @@
 //! The enrollment link for someone who has just become an administrator.
 
-use tessera_texts::text;
-
-use crate::context::{Context, Request};
 use crate::decide::admins::roles::RoleHolder;
 use crate::decide::directory::user::UserParams;
 use crate::decide::enrollment::link::Invitation;
 use crate::decide::login::admin_factors::Requirement;
 use crate::decide::person::administrator::find_account;
+use crate::decide::prelude::*;
 use crate::decide::tokens::enrollment_link::Invite;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::Holder;
-use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
 use crate::token::init::Init;
 
 /// Invites the holder of a role, if that is one account which cannot sign in for lack of a token. The link is not mailed,

@@ -1,11 +1,8 @@
 //! Reads and writes invitation jobs, and moves them from one phase to the next.
 
-use std::sync::Arc;
-
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::stored::invitation_jobs::job_key;
-use crate::record::{InvitationJobV1, JobPhase, RecipientV1, RecipientsV1, key};
-use crate::time::UnixMillis;
+use crate::record::{InvitationJobV1, JobPhase, RecipientV1, RecipientsV1};
 
 pub(super) const RECIPIENTS_PER_CHUNK: u16 = 100;
 const DAY_SECONDS: u64 = 86_400;

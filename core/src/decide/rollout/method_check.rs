@@ -2,17 +2,14 @@
 
 use super::invitations::require_invite_permission;
 use super::recipient::token_request;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, identify_user};
 use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decide::prelude::*;
 use crate::decide::tokens::enrollment_link::prepare_token;
-use crate::decision::facts::Question;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::PUSHTOKEN_CHALLENGE_URL;
-use crate::record::{Channel, TokenType};
 use crate::token::fido2::passkey_domain;
 use crate::token::push::uses_privacyidea_app;
-use crate::user::{ApplicationName, RealmName};
+use crate::user::ApplicationName;
 
 /// Prepares one recipient's token as a job would, and discards it.
 #[derive(Clone, Debug)]

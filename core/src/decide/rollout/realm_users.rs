@@ -1,26 +1,20 @@
 //! Joins the rosters of realms with the tokens and enrollment links in the replicated state.
 
 use std::ops::ControlFlow;
-use std::sync::Arc;
 
-use crate::context::Context;
 use crate::decide::directory::known_logins::{has_changed_hands, recorded_login};
 use crate::decide::directory::roster_search::{SearchWords, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::person::departure;
+use crate::decide::prelude::*;
 use crate::decide::rights::granted_realms;
 use crate::decide::tokens::state::{TokenState, TokenStates};
 use crate::decide::user_status::{Standing, UserStatus, is_open_link};
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
 use crate::decision::facts::LongList;
 use crate::policy::catalogue::admin;
-use crate::record::{IndexKey, Key, OwnerHead, Record, TokenHead, TokenV1, key};
-use crate::resolver::resolver_name::name_of;
+use crate::record::{OwnerHead, TokenHead};
 use crate::resolver::roster::{Freshness, Roster, RosterUser};
 use crate::state::stored_tokens;
-use crate::time::UnixMillis;
-use crate::user::{Owner, RealmName, ResolverSpec, Serial};
 
 /// The users of one resolver in a realm.
 struct Source {

@@ -1,32 +1,25 @@
 //! Prepares the invitation or reminder for one recipient of a job.
 
-use std::collections::BTreeSet;
-
 use data_encoding::HEXLOWER;
-use tessera_texts::text;
 
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user};
 use crate::decide::enrollment::link::link_url;
 use crate::decide::enrollment::pending;
 use crate::decide::messages::notifications::compose_link_email;
 use crate::decide::person::account_status;
 use crate::decide::person::enrollment::has_factor_in_realm;
+use crate::decide::prelude::*;
 use crate::decide::rights::protected_owners;
 use crate::decide::stored::sessions::{self, SessionKind};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::tokens::enrollment_link::prepare_token;
-use crate::decision::{Refusal, Stop};
 use crate::message::OutgoingMessage;
-use crate::record::{
-    InvitationFailure, InvitationJobV1, JobPhase, RecipientV1, Record, SessionStage, SessionV1, TokenType,
-};
-use crate::secret::{Purpose, SecretText, hmac_sha256};
+use crate::record::{InvitationFailure, InvitationJobV1, JobPhase, RecipientV1, SessionStage, SessionV1};
+use crate::secret::hmac_sha256;
 use crate::settings::branding::mail::MailKind;
 use crate::token::init::{Init, SeedSource};
-use crate::user::{Owner, Serial, TransactionId};
 
 /// Limit on a stored error message, in characters.
 const ERROR_LEN_MAX: usize = 300;

@@ -4,24 +4,19 @@
 //! leader dies in between, its successor sends the same links again. The outbox is not used, because it drops a message
 //! that cannot be delivered at once.
 
-use std::collections::BTreeSet;
-
 use super::invitations::{check_configuration, require_invite_permission};
 use super::job_store::{
     RETENTION_SECONDS, RETRY_DELAY_SECONDS, read_chunk, read_job, save_progress, write_job,
 };
 use super::recipient::{self, Preparation, audit, revoke_link, shorten};
 use crate::audit::AuditRowV1;
-use crate::context::{Context, Request};
 use crate::decide::directory::login_questions;
+use crate::decide::prelude::*;
 use crate::decide::stored::invitation_jobs::all_jobs;
 use crate::decide::tokens::link_issuer::{issuer_of_job, may_issue};
-use crate::decision::Stop;
 use crate::message::OutgoingMessage;
 use crate::message::REPEATED_ERROR_RECIPIENTS;
 use crate::record::{InvitationFailure, InvitationJobV1, JobPhase, RecipientV1};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
 
 /// A batch holds one second's worth of emails, up to this limit. After a leader change, at most one batch is sent
 /// again.

@@ -1,25 +1,16 @@
 //! Lists and counts users by enrollment status.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::realm_users::{self, Member, RealmUsers, permitted_realms, realms_with_visible_status};
-use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::check_length;
+use crate::decide::prelude::*;
 use crate::decide::rights::{require_any_realm, require_realm};
 use crate::decide::tokens::state::TokenState;
 use crate::decide::user_status::{StatusCounts, UserStatus};
-use crate::decision::{ErrorKind, Refusal, Stop};
+use crate::decision::ErrorKind;
 use crate::policy::catalogue::admin;
-use crate::record::TokenType;
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::resolver::roster::{Freshness, RosterUser};
 use crate::settings::LastAccess;
-use crate::time::UnixMillis;
 use crate::token::device::is_app;
-use crate::user::RealmName;
 
 /// Selects users. An empty field matches all users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

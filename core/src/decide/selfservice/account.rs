@@ -1,21 +1,19 @@
 //! A user's view of their own tokens and permissions.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::str;
-use std::sync::Arc;
 
 use serde_json::Value;
 
 use super::{offer, rights};
 use crate::audit::account::{Accounts, Reader};
 use crate::audit::search::{Column, Filter, Pattern};
-use crate::context::Context;
 use crate::decide::admins::audit_access::rows_of_user;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::pending::{is_pending, replaced_tokens};
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::person::factor::awaits_first_code;
 use crate::decide::policy_lookup::{named_value, value};
+use crate::decide::prelude::*;
 use crate::decide::selfservice::login_page::LoginPageInfo;
 use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin, passkeys_need_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream};
@@ -23,18 +21,15 @@ use crate::decide::stored::sessions::SessionKind;
 use crate::decide::tokens::link_issuer::usable_invitation;
 use crate::decide::tokens::show::{TokenRow, row_without_owner};
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
-use crate::decision::Stop;
-use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{MAXTOKEN, max_token_action_for_type};
 use crate::policy::catalogue::selfservice::{DELETE, HISTORY};
 use crate::policy::catalogue::{Action, definitions};
 use crate::policy::value::ValueType;
-use crate::record::{Pin, SessionStage, TokenType, TokenV1, token_info};
+use crate::record::SessionStage;
 use crate::settings::LastAccess;
 use crate::token::LoginModes;
 use crate::token::fido2::passkey_domain;
 use crate::token::push::uses_privacyidea_app;
-use crate::user::Serial;
 
 /// Prefixes of token info keys to hide, because they describe servers or could be used to hijack an enrollment.
 const HIDDEN_INFO_PREFIXES: [&str; 7] =

@@ -1,17 +1,15 @@
 //! No credential is stronger than the proof that issued it: checks a session's token writes by their effect.
 
 use crate::configuration::application::{Application, is_second_factor};
-use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::person::factor::{confirmed_tokens, is_factor};
+use crate::decide::prelude::*;
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decide::rights::reach::Reach;
 use crate::decide::rights::token_effects::{affected_realms, forwarded_reach};
-use crate::decision::{Refusal, Stop};
-use crate::record::{Key, ShownFactorV1, TokenType, TokenV1};
-use crate::user::Serial;
+use crate::record::ShownFactorV1;
 
 /// Fails if a write changes who can log in where `factor` gives no access.
 pub(super) fn check_writes(

@@ -1,14 +1,9 @@
 //! Changes that users make to their own tokens.
 
-use std::collections::BTreeSet;
-
-use tessera_texts::text;
-
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Intent};
 use crate::decide::enrollment::policies::{EnrollmentScope, check_realm_limits};
 use crate::decide::person::factor::is_unverified;
 use crate::decide::pin::{store_device_pin, store_pin};
+use crate::decide::prelude::*;
 use crate::decide::protection::{self, unfamiliar};
 use crate::decide::rights::token_selection::audit_serials;
 use crate::decide::selfservice::pin_rule::set_pin;
@@ -19,13 +14,10 @@ use crate::decide::tokens::lost_device;
 use crate::decide::tokens::resync::Resync;
 use crate::decide::tokens::undo_journal;
 use crate::decide::usage::lockout;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::{
     DELETE, DISABLE, ENABLE, RESET, RESYNC, SET_DESCRIPTION, SET_MOTP_PIN, SET_OTP_PIN, UNASSIGN,
 };
-use crate::record::{SessionStage, TokenType, TokenV1};
-use crate::secret::SecretText;
-use crate::user::Serial;
+use crate::record::SessionStage;
 
 /// Changes one of the user's tokens. The reply is false only if the two OTPs given for a resync do not match the token.
 #[derive(Clone, Debug)]

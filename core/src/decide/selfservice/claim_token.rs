@@ -1,19 +1,16 @@
 //! Lets users claim an unassigned token, such as a hardware token that was handed out for self-registration.
 
-use crate::context::Context;
 use crate::decide::enrollment::pending::{EnrollmentOrigin, discard};
 use crate::decide::enrollment::policies::EnrollmentScope;
 use crate::decide::login::validate::UsedToken;
+use crate::decide::prelude::*;
 use crate::decide::selfservice::pin_rule::set_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::stored::tokens::{change_token, clear_failures};
 use crate::decide::tokens::enroll::truncate_description;
 use crate::decide::tokens::find_by_otp::SerialByOtp;
 use crate::decide::tokens::lifecycle::check_assignment_limits;
-use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
-use crate::secret::SecretText;
-use crate::user::Serial;
 
 /// `userservice/assign`: assigns an unassigned token to the signed-in user.
 #[derive(Clone, Debug, Default)]

@@ -1,11 +1,6 @@
 //! Self-service token enrollment.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::rights;
-use crate::context::{Context, Intent};
 use crate::decide::directory::user::{KnownUser, non_empty};
 use crate::decide::enrollment::draft::{EnrolledToken, finish_enrollment, load_draft};
 use crate::decide::enrollment::pending;
@@ -14,22 +9,20 @@ use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::grant::Evidence;
 use crate::decide::login::validate::UsedToken;
 use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decide::prelude::*;
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decide::selfservice::pin_rule::{can_choose_pin, set_first_pin, set_pin};
 use crate::decide::selfservice::session::{LINK_MARK_KEY, SelfServiceAction, Session};
 use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::losttoken::copy_pin;
-use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::selfservice::{
     ACTIVATE_OCRA2, ACTIVATE_QR2, DELETE, EDIT_EMAIL, EDIT_SMS, HMAC_HASHLIB, HMAC_OTPLEN, SET_OTP_PIN,
     TOTP_HASHLIB, TOTP_OTPLEN, TOTP_TIMESTEP,
 };
-use crate::record::{Key, Pin, SessionStage, TokenType, TokenV1, key, token_info};
-use crate::secret::SecretText;
+use crate::record::SessionStage;
 use crate::token::init::{Init, OcraParams, SeedSource};
-use crate::user::Serial;
 
 #[derive(Clone, Debug)]
 pub enum EnrollmentStep {

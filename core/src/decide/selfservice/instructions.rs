@@ -1,13 +1,11 @@
 //! What a user has to type at each of their applications.
 
 use super::session::{SelfServiceAction, Session};
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::dry_run::overview::{applications_of, report_at};
 use crate::decide::login::dry_run::{Outcome, Rejection};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::user::ApplicationName;
 
 /// Evaluates the user's own logins. Leaves out the applications that are not meant for them.

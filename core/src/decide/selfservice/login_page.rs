@@ -2,17 +2,14 @@
 
 use std::str;
 
-use crate::context::{Context, Request};
 use crate::decide::login::passkey::{BeginPasskey, PasskeyChallenge};
 use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decide::prelude::*;
 use crate::decide::selfservice::rights::{allows, waives_factor};
-use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOENROLLMENT};
 use crate::policy::catalogue::selfservice::{
     FOOTER_TEXT, HELPDESK_TEXT, IMPRINT_URL, MFA_3_FIELDS, PRIVACY_NOTICE_URL,
 };
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::user::RealmName;
 
 /// `userservice/pre_context`: returns the settings for the login page.
 #[derive(Clone, Copy, Debug)]

@@ -1,14 +1,11 @@
 //! Whether an application's sign-in page has a second factor to offer.
 
 use super::session::{is_verified_upstream, second_factors};
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::grant::{lasting_objection, upstream_objection};
 use crate::decide::login::without_pin::effective_token;
+use crate::decide::prelude::*;
 use crate::decide::usage::limits::{UsageContext, find_unusable_reason};
-use crate::decision::Stop;
-use crate::record::EntryPoint;
 use crate::token::LoginModes;
 
 /// Returns the reason if no code that the other server accepts would count at the login's application.

@@ -1,25 +1,20 @@
 //! Rules for user-chosen PINs: `otp_pin_minlength`, `otp_pin_maxlength`, `otp_pin_contents`.
 
-use std::collections::BTreeSet;
+use tessera_texts::{Label, Text, msg};
 
-use tessera_texts::{Label, Text, msg, text};
-
-use crate::context::Context;
 use crate::decide::enrollment::policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decide::prelude::*;
 use crate::decide::selfservice::session::Session;
 use crate::decide::stored::tokens::change_token;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{FIDO2_USER_VERIFICATION, OTPPIN};
 use crate::policy::catalogue::selfservice::{
     OTP_PIN_CONTENTS, OTP_PIN_MAX_LENGTH, OTP_PIN_MIN_LENGTH, SET_OTP_PIN,
 };
 use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::value::{OtpPinMode, WordList};
-use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
-use crate::secret::SecretText;
+use crate::record::FirstFactor;
 use crate::settings::Settings;
-use crate::user::Serial;
 use crate::user::user_input::to_nfc;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

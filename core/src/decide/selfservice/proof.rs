@@ -1,6 +1,5 @@
 //! Builds a session's proof from what the user has shown.
 
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::grant::Evidence;
@@ -8,10 +7,9 @@ use crate::decide::login::spent_tokens::is_rollout_token;
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::person::administrator::is_self_enrolled;
 use crate::decide::person::factor::replaced_methods;
+use crate::decide::prelude::*;
 use crate::decide::stored::session_check::password_version;
-use crate::decision::Stop;
-use crate::record::{SessionProofV1, ShownFactorV1, TrustLevel, token_info};
-use crate::user::Serial;
+use crate::record::{SessionProofV1, ShownFactorV1, TrustLevel};
 
 /// Token info keys that let a token expire.
 const LIMIT_KEYS: [&str; 2] = ["validity_period_end", "count_auth_success_max"];

@@ -1,17 +1,12 @@
 //! Self-service permissions. Every action is denied unless a policy names it; `*` grants nothing.
 
-use std::collections::BTreeSet;
-
-use crate::context::Context;
 use crate::decide::policy_lookup::{PolicyTarget, all_values, subject, value};
-use crate::decision::Stop;
-use crate::policy::Scope;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::selfservice::{
     ACTIVATE_PUSH_TOKEN, ACTIVATE_QR_TOKEN, FRESH_FACTOR, MFA_LOGIN,
 };
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::value::IntOrDuration;
-use crate::record::TokenType;
 
 /// Returns true if a matching policy enables the action.
 pub(super) fn allows(cx: &mut Context<'_>, target: PolicyTarget<'_>, action: &str) -> Result<bool, Stop> {

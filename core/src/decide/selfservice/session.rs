@@ -1,12 +1,7 @@
 //! Self-service sessions and their permissions.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use crate::audit::account::account_of;
 use crate::configuration::application::Application;
-use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::enrollment::pending::{EnrollmentOrigin, is_first_factor_only, is_pending};
@@ -20,6 +15,7 @@ use crate::decide::person::administrator::is_admin_token;
 use crate::decide::person::enrollment::{Enrollment, has_factor_in_realm};
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decide::prelude::*;
 use crate::decide::selfservice::rights::{allows, requires_factor, waives_factor};
 use crate::decide::selfservice::{authority, proof};
 use crate::decide::stored::session_check::{self, StoredSession};
@@ -27,16 +23,11 @@ use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::tokens::link_issuer::has_lost_its_issuer;
 use crate::decide::tokens::revocation::is_enrolled;
-use crate::decision::{LoginSubject, Refusal, Stop, required};
+use crate::decision::LoginSubject;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::{IntOrDuration, OtpPinMode};
-use crate::record::{
-    Key, SessionProofV1, SessionStage, SessionV1, ShownFactorV1, TokenType, TokenV1, key, token_info,
-};
-use crate::secret::SecretText;
-use crate::time::UnixMillis;
-use crate::user::{Serial, TransactionId};
+use crate::record::{SessionProofV1, SessionStage, SessionV1, ShownFactorV1};
 
 /// Default grace period: a user who verified a second factor this recently is not asked for it again.
 const STEP_UP_GRACE_SECONDS: u64 = 300;

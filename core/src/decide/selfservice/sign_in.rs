@@ -1,8 +1,6 @@
 //! The first step of signing in: a password, or a passkey alone.
 
 pub use crate::audit::SECOND_FACTOR_NEEDED;
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::outage;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, split_login};
@@ -17,16 +15,14 @@ use crate::decide::login::without_pin;
 use crate::decide::password;
 use crate::decide::person::account_status;
 use crate::decide::person::enrollment::{Enrollment, TokenOwnership};
+use crate::decide::prelude::*;
 use crate::decide::protection;
 use crate::decide::selfservice::session::{is_verified_upstream, password_suffices, second_factors};
 use crate::decide::selfservice::{offer, proof};
 use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
-use crate::decision::Stop;
-use crate::record::{EntryPoint, SessionStage, SessionV1};
-use crate::secret::SecretText;
+use crate::record::{SessionStage, SessionV1};
 use crate::user::account::AccountRestriction;
-use crate::user::{RealmName, Serial};
 
 #[derive(Clone, Debug)]
 pub struct SignIn {

@@ -1,15 +1,8 @@
 //! Verifies a second factor to sign in, confirm a change, test a token or complete an enrollment.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::rights;
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::detail::{PUSH_CONFIRMED, Step};
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::challenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::challenge::{ChallengeReply, StoredChallenge, TokenToChallenge};
@@ -25,18 +18,16 @@ use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict};
 use crate::decide::login::without_pin;
 use crate::decide::person::factor::awaits_first_code;
+use crate::decide::prelude::*;
 use crate::decide::selfservice::account::unusable_reason;
 use crate::decide::selfservice::pin_rule::set_first_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream, select_token};
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
 use crate::decide::tokens::revocation::is_enrolled;
 use crate::decide::usage::lockout::effective_fail_count;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::VERIFY;
-use crate::record::{Key, SessionStage, TokenType, TokenV1};
-use crate::secret::SecretText;
+use crate::record::SessionStage;
 use crate::token::LoginModes;
-use crate::user::{Serial, TransactionId};
 
 /// The prompt for a token that needs no challenge.
 const PROMPT: &str = "Please enter your otp";

@@ -1,9 +1,7 @@
 //! Finds invitation jobs, which the links that they have issued depend on.
 
-use std::sync::Arc;
-
-use crate::record::{InvitationJobV1, key};
-use crate::state::StateRead;
+use crate::decide::prelude::*;
+use crate::record::InvitationJobV1;
 
 /// Returns all jobs, newest first.
 pub(crate) fn all_jobs(state: &dyn StateRead) -> Vec<Arc<InvitationJobV1>> {

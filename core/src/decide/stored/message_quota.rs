@@ -1,12 +1,7 @@
 //! Per-user rate limits on messages and push prompts. The counters are replicated, so the limits are cluster-wide.
 
-use std::sync::Arc;
-
-use crate::context::Context;
-use crate::decision::Refusal;
-use crate::record::{QuotaV1, TokenV1, key};
-use crate::time::UnixMillis;
-use crate::user::{Owner, Serial};
+use crate::decide::prelude::*;
+use crate::record::QuotaV1;
 
 /// Rate limit window for push prompts.
 const PUSH_WINDOW_SECONDS: u64 = 15 * 60;

@@ -2,10 +2,8 @@
 
 use zeroize::Zeroizing;
 
-use crate::context::Context;
-use crate::decision::Stop;
-use crate::record::{ClusterSecretV1, key};
-use crate::secret::Purpose;
+use crate::decide::prelude::*;
+use crate::record::ClusterSecretV1;
 
 /// Returns the named secret. Fails if the node's keyring cannot decrypt it.
 pub(crate) fn cluster_secret(cx: &mut Context<'_>, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, Stop> {

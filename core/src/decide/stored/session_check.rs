@@ -4,20 +4,12 @@
 //! Revoking a token or blocking a user ends their sessions at once, in `tokens::revocation`. This module notices what
 //! happens in the directory.
 
-use std::collections::BTreeSet;
-
-use tessera_texts::text;
-
 use super::sessions;
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, resolver_ref};
 use crate::decide::person::account_status::account_status_allows;
-use crate::decision::availability::Availability;
-use crate::decision::facts::Question;
-use crate::decision::{Refusal, Stop};
-use crate::record::{Key, SessionStage, SessionV1};
-use crate::secret::{PinHash, SecretText};
-use crate::user::Owner;
+use crate::decide::prelude::*;
+use crate::record::{SessionStage, SessionV1};
+use crate::secret::PinHash;
 
 /// What the check needs to know of a kind of session.
 pub(crate) trait CheckedSession {

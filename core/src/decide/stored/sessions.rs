@@ -1,20 +1,11 @@
 //! Storage for sessions.
 
-use std::sync::Arc;
-
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::record::{
-    EntryPoint, IndexKey, Key, ProvenSessionV1, Record, RefreshGrantV1, SessionProofV1, SessionStage,
-    SessionV1, UserSession,
-};
-use crate::secret::SecretText;
-use crate::state::StateRead;
-use crate::time::UnixMillis;
-use crate::user::{Owner, Serial};
+use crate::decide::prelude::*;
+use crate::record::{ProvenSessionV1, RefreshGrantV1, SessionProofV1, SessionStage, SessionV1, UserSession};
 
 /// Maximum sessions per user and stage; the oldest is evicted. Stages are counted separately, so that an attacker with
 /// only the password cannot evict signed-in sessions. So are those of OpenID Connect, because a password may be enough

@@ -1,11 +1,8 @@
 //! Helpers for writing settings.
 
-use crate::context::Context;
-use crate::decision::Stop;
-use crate::record::{Key, SettingV1, SettingValue, key};
-use crate::secret::Purpose;
+use crate::decide::prelude::*;
+use crate::record::{SettingV1, SettingValue};
 use crate::settings::MODIFIED_KEY;
-use crate::time::UnixMillis;
 use crate::user::SettingKey;
 
 pub(crate) fn set_plaintext_setting(cx: &mut Context<'_>, key: &str, value: &str) {

@@ -1,10 +1,8 @@
 //! Changes and removes existing tokens.
 
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::protection::unfamiliar;
 use crate::decide::usage::lockout;
-use crate::record::{IndexKey, Key, TokenV1};
-use crate::user::Serial;
 
 /// Removes a token, its usage record and its challenges.
 pub(crate) fn remove_token(cx: &mut Context<'_>, serial: &Serial) {

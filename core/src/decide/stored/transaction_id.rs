@@ -1,10 +1,7 @@
 //! Generates transaction ids.
 
-use crate::context::Context;
-use crate::decision::Refusal;
-use crate::record::{IndexKey, Key};
+use crate::decide::prelude::*;
 use crate::secret::random::Random;
-use crate::user::TransactionId;
 
 /// Maximum number of attempts to generate an unused ID.
 const ATTEMPTS_MAX: u32 = 100;

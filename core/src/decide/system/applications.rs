@@ -10,13 +10,10 @@ pub(crate) mod status;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
-
 pub use tessera_proto::{
     AddApplicationKey, ApplicationGroup, GroupChoice, ListApplications, OidcChange, RemoveApplication,
     ReplyChoice, RevokeApplicationKey, SetApplication, TestApplication,
 };
-use tessera_texts::text;
 
 pub use crate::decide::rollout::application_users::Enrollment;
 pub use groups::EVERYONE;
@@ -26,23 +23,19 @@ pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, Warni
 
 use self::connection::take_radius_clients;
 use super::radius_clients::{NAME_MAX, TestRadiusClient, conflict, is_valid_name};
-use crate::configuration::Configuration;
 use crate::configuration::application::{Application, LoginClient};
 use crate::configuration::radius_client::{RadiusClientEntry, format_network};
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, tokens_of};
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::dry_run::overview::{Narrowing, narrowing_policies};
 use crate::decide::login::radius::RadiusLogin;
 use crate::decide::login::validate::{Check, Verdict};
 use crate::decide::login::without_pin::effective_token;
+use crate::decide::prelude::*;
 use crate::decide::rights::escalation;
 use crate::decide::selfservice::session::is_verified_upstream;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{ApplicationKind, ApplicationV1, EntryPoint, Key, Record};
-use crate::secret::SecretText;
-use crate::user::{ApplicationName, PolicyName, RadiusClientName, TransactionId};
+use crate::record::{ApplicationKind, ApplicationV1};
+use crate::user::{ApplicationName, PolicyName, RadiusClientName};
 
 /// Bounds the cost of matching a request against every application.
 const APPLICATIONS_MAX: usize = 200;

@@ -1,17 +1,13 @@
 //! Lists and lifts the blocks that password spraying has caused.
 
 use std::cmp::Reverse;
-use std::sync::Arc;
 
 pub use tessera_proto::{ListBlockedSources, UnblockSource};
-use tessera_texts::text;
 
 use crate::context::login_origin::Source;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::protection::spraying;
-use crate::decision::{Refusal, Stop, required};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{SourceBlockV1, key};
+use crate::record::SourceBlockV1;
 
 impl Request for ListBlockedSources {
     /// Each source with its block, newest first.

@@ -35,9 +35,7 @@ pub use self::finding::{AffectedObject, Finding, Severity};
 pub use self::leavers::check_leavers;
 pub use self::providers::check_invitations;
 pub use self::tokens::check_tokens;
-use crate::context::{Context, Request};
-use crate::decision::Stop;
-use crate::policy::catalogue::access::SystemRight;
+use crate::decide::prelude::*;
 use crate::text::distinct;
 
 /// `system/doctor`: records that the findings were viewed. The checks themselves run on every page load and are not

@@ -1,9 +1,8 @@
 //! Cluster maintenance: audit log retention and log levels.
 
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
-use crate::decision::{Refusal, Stop};
-use crate::record::{AuditAnchorV1, key};
+use crate::record::AuditAnchorV1;
 
 /// Removes audit log rows up to the given one on every node. The leader has verified the hash chain up to that row.
 ///

@@ -1,23 +1,16 @@
 //! `/monitoring`: token, user and configuration statistics.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::settings::flat_config;
 use super::subscription::{ShowSubscription, Subscription};
-use crate::context::{Context, Request};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::person::factor::stored_awaits_setup;
+use crate::decide::prelude::*;
 use crate::decide::reports::token_counts::{
     Counts, TokenCounter, TokenStatus, for_each_token_in_realm, is_in_realm,
 };
 use crate::decide::rights::{require, visible_realms};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::{ACTIVE_USERS, CONFIG, LICENSE, STORAGE_ENCRYPTION, TOKENS, USERINFO};
-use crate::record::{OwnerHead, ResolverKind};
-use crate::resolver::resolver_name::name_of;
-use crate::secret::Purpose;
-use crate::time::UnixMillis;
-use crate::user::{Owner, RealmName};
+use crate::record::OwnerHead;
 
 /// `monitoring/tokens`: counts tokens by status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

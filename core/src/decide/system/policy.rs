@@ -16,24 +16,19 @@ mod sign_in_lockout;
 mod unknown_names;
 mod write_access;
 
-use std::sync::Arc;
+use tessera_texts::{Label, Text};
 
-use tessera_texts::{Label, Text, text};
-
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_all_rights;
 use crate::decide::stored::settings::mark_modified;
-use crate::decision::{Refusal, Stop};
 use crate::policy::admin_lockout::lockout_risk;
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, keep_exceptions, seal_secrets, sealed_urls};
 use crate::policy::masking::{mask_actions, unmask_actions, with_actions};
 use crate::policy::validate::{InvalidAction, check_actions, normalize_policy};
-use crate::policy::{Policy, PolicyChanges, PolicyFields, Scope, import_export};
-use crate::record::{Key, PolicyV1, key};
+use crate::policy::{PolicyChanges, PolicyFields, import_export};
+use crate::record::PolicyV1;
+use crate::secret::SealError;
 use crate::secret::url_password::SECRET_MASK;
-use crate::secret::{Purpose, SealError};
 use crate::user::PolicyName;
 
 pub use conditional_update::{PolicyUpdateOutcome, UpdatePolicy};

@@ -3,11 +3,8 @@
 mod connection_test;
 mod legacy;
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use serde_json::Value;
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
 pub use self::connection_test::{TestProvider, TestProviderDraft};
 pub(crate) use self::legacy::{LegacyProviderKey, is_legacy_provider};
@@ -15,15 +12,13 @@ use crate::configuration::fields::ignored_settings::{IgnoredSetting, Reason, ign
 use crate::configuration::fields::proxy::unused_proxy;
 use crate::configuration::fields::secret_masking::{mask, unmask};
 use crate::configuration::fields::transport::keep_provider_exception;
-use crate::context::{Context, Request};
 use crate::decide::messages::compose::{policies_using_provider, providers_in_policy};
+use crate::decide::prelude::*;
 use crate::decide::sealed_fields::{provider_encryption_context, provider_password_context};
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
-use crate::decision::{Refusal, Stop};
 use crate::message::provider_class::ProviderClass;
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Channel, Key, ProviderV1, key};
-use crate::secret::{Purpose, Sealed, SecretText, constant_time_eq};
+use crate::record::ProviderV1;
+use crate::secret::{Sealed, constant_time_eq};
 use crate::user::{PolicyName, ProviderName, SettingKey};
 
 /// Maximum length of a provider name in bytes.

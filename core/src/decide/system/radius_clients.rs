@@ -1,23 +1,20 @@
 //! Management and testing of RADIUS clients.
 
 use std::net::IpAddr;
-use std::sync::Arc;
 
 use ipnet::IpNet;
 pub use tessera_proto::{ListRadiusClients, RadiusDevice, RemoveRadiusClient, SetRadiusClient};
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
 use crate::algo::radius::nas_identifier::{NasKey, is_valid_nas_identifier};
-use crate::configuration::Configuration;
 use crate::configuration::radius_client::RadiusClientEntry;
-use crate::context::{Context, Request};
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::Verdict;
-use crate::decision::{ErrorKind, Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record};
-use crate::secret::{Purpose, SecretText, random};
-use crate::user::{RadiusClientName, RealmName, TransactionId};
+use crate::decide::prelude::*;
+use crate::decision::ErrorKind;
+use crate::record::{RadiusClientV1, RadiusCredential, RadiusOptionsV1};
+use crate::secret::random;
+use crate::user::RadiusClientName;
 
 /// Maximum number of RADIUS clients. This bounds the cost of matching each packet against every client's networks.
 const CLIENTS_MAX: usize = 1000;

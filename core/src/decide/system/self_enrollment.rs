@@ -2,18 +2,14 @@
 //! first. They work by writing ordinary policies.
 
 pub use tessera_proto::{GetSelfEnrollment, SelfEnrollment, SetSelfEnrollment};
-use tessera_texts::text;
 
 use super::policy::{DelPolicy, SetPolicy};
 use crate::algo::webauthn::origin;
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
+use crate::policy::PolicySet;
 use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
-use crate::policy::{Policy, PolicySet, Scope};
 use crate::settings::{PATH_PROBLEM, Settings, base_url, has_path};
 use crate::text::url::Url;
 use crate::token::fido2::{domain_of, public_domain};

@@ -4,15 +4,12 @@ mod conditional_update;
 mod flat_table;
 mod warnings;
 
-use tessera_texts::text;
-
 use crate::decide::stored::settings::{mark_modified, remove_setting};
 use crate::settings::masking::{mask, unmask};
 use crate::settings::{
     MODIFIED_KEY, PATH_PROBLEM, branding, check, has_path, is_always_secret, needs_plaintext, stored_key,
     stored_value,
 };
-use std::collections::BTreeMap;
 
 pub use self::conditional_update::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
 use self::flat_table::{display_value, value};
@@ -20,12 +17,9 @@ pub(crate) use self::flat_table::{flat_config, setting_syntax};
 pub use self::warnings::is_known_key;
 pub(crate) use self::warnings::{check_written_names, write_warnings};
 use super::provider::{LegacyProviderKey, config_warnings};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::users::resolver::ResolverField;
-use crate::decision::{Refusal, Stop, required};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Channel, SettingV1, SettingValue, key};
-use crate::secret::Purpose;
+use crate::record::{SettingV1, SettingValue};
 use crate::settings::retired::is_retired;
 use crate::time::time_zone::{WallTime, Zone};
 use crate::user::SettingKey;

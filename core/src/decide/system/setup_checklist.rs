@@ -2,11 +2,8 @@
 
 use super::doctor::tokens::is_second_factor;
 use super::self_enrollment::allows_enrollment;
-use crate::configuration::Configuration;
-use crate::record::{Channel, IndexKey, Key};
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::state::{StateRead, stored_tokens};
-use crate::user::Owner;
+use crate::decide::prelude::*;
+use crate::state::stored_tokens;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SetupProgress {

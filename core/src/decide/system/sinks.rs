@@ -3,18 +3,13 @@
 pub mod cursor;
 mod save;
 
-use std::sync::Arc;
-
 pub use tessera_proto::{ListSinks, RemoveSink, SetSink, TestSink};
-use tessera_texts::text;
 
 pub use self::save::DEFAULT_BATCH_SIZE;
 use crate::audit::event::destination::Destination;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_sink_rights;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, SinkCursorV1, SinkFraming, SinkV1};
+use crate::record::{SinkCursorV1, SinkFraming, SinkV1};
 use crate::settings::masking::{Syntax, mask};
 use crate::user::SinkName;
 

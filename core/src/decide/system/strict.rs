@@ -3,20 +3,11 @@
 //! Only what a change adds is rejected, so that stored mistakes block nothing else. LinOTP's calls are checked only on
 //! request, because its clients store settings of their own and write policies before their realms.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::policy::check_policies;
 use super::settings::check_written_names;
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authorization::SETREALM;
 use crate::policy::condition::user::UserCondition;
-use crate::policy::{Policy, Scope};
-use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
 
 /// Runs a request that changes the configuration, and then checks its writes if `is_strict` is set.
 #[derive(Clone, Debug)]

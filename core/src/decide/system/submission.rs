@@ -5,13 +5,10 @@
 
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
-use tessera_texts::text;
 
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, ReplyV1, key};
-use crate::secret::{Keyring, Purpose, Sealed, SecretText};
+use crate::decide::prelude::*;
+use crate::record::ReplyV1;
+use crate::secret::{Keyring, Sealed};
 
 /// The parameter that a refusal names if the form is stale.
 pub const REVISION: &str = "revision";

@@ -4,17 +4,11 @@
 //! configured the vendor's public key, as none is built in.
 
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
-use tessera_texts::text;
 
 use crate::configuration::subscription_file::{License, Volume, count_usage};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting, set_secret};
-use crate::decision::availability::Availability;
-use crate::decision::facts::Question;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::settings::Settings;
-use crate::time::UnixMillis;
 
 /// Setting that holds the hex-encoded file.
 const LICENSE_KEY: &str = "license";

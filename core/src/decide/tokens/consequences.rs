@@ -1,17 +1,13 @@
 //! Whom a change to many tokens affects.
 
 use crate::decide::person::factor::is_unverified;
-use std::collections::{BTreeMap, BTreeSet};
 
-use crate::context::{Context, Request};
 use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::enrollment::pending::open_invitation;
 use crate::decide::person::factor::is_lost;
+use crate::decide::prelude::*;
 use crate::decide::rights::granted_realms;
-use crate::decision::Stop;
-use crate::record::{IndexKey, TokenV1};
 use crate::state::serials;
-use crate::user::{Owner, Serial};
 
 /// Ignores tokens outside the caller's realms. Asks no resolver, so that it works for thousands of owners.
 #[derive(Clone, Debug)]

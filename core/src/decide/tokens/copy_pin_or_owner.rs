@@ -1,13 +1,11 @@
 //! `admin/copyTokenPin` and `admin/copyTokenUser`: copy the PIN or the owner of one token to another.
 
 use super::losttoken::copy_pin;
-use crate::context::{Context, Intent, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
-use crate::decision::{Stop, required};
 use crate::policy::catalogue::{Action, admin};
-use crate::user::Serial;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CopyParams {

@@ -1,9 +1,7 @@
 //! `admin/init`: enrolls or re-enrolls a token.
 
 use crate::token::init::Init;
-use std::collections::{BTreeMap, BTreeSet};
 
-use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{KnownUser, identify_user, queue_key};
 use crate::decide::enrollment::draft::{EnrolledToken, finish_at_counter, load_draft};
@@ -11,13 +9,12 @@ use crate::decide::enrollment::pending::require_verification;
 use crate::decide::enrollment::policies::{
     EnrollmentScope, PinStorage, app_labels, check_owner_limits, check_realm_limits, random_pin, stored_pin,
 };
+use crate::decide::prelude::*;
 use crate::decide::rights::{GrantedRealms, require_enroll_permission};
 use crate::decide::usage::limits::scope_paths;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::VERIFY_ENROLLMENT;
-use crate::record::{InfoValue, TokenType, TokenV1};
+use crate::record::InfoValue;
 use crate::token::{TokenDraft, serial};
-use crate::user::{RealmName, Serial};
 
 /// Maximum description length in characters. Longer descriptions are truncated.
 pub const DESCRIPTION_LEN_MAX: usize = 80;

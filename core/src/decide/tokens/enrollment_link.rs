@@ -1,21 +1,18 @@
 //! Invitations: an administrator prepares a token, which its owner sets up through a link.
 
 use super::link_issuer;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, identify_user};
 use crate::decide::enrollment::link::{Invitation, create_link, link_base_url};
 use crate::decide::enrollment::pending;
 use crate::decide::enrollment::pending::EnrollmentOrigin;
 use crate::decide::messages::notifications::compose_link_email;
 use crate::decide::messages::outbox::{DeliveryMode, enqueue};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_enroll_permission;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::stored::transaction_id::fresh_id;
-use crate::decision::{Refusal, Stop};
-use crate::record::{Pin, TokenType};
 use crate::settings::branding::mail::MailKind;
 use crate::token::init::{Init, SeedSource};
-use crate::user::{Serial, TransactionId};
 
 /// Lifetime of an enrollment link created by an administrator, long enough to span a weekend.
 const LIFETIME_HOURS: u64 = 72;

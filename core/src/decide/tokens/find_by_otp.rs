@@ -2,25 +2,18 @@
 //!
 //! `admin/getSerialByOtp` and `admin/totp_lookup` are read-only, so the OTP stays valid for a login.
 
-use tessera_texts::text;
-
 use super::show::OWNER_UNAVAILABLE;
 use std::ops::ControlFlow;
-use std::sync::Arc;
 
 use crate::audit::account::account_of;
-use crate::context::{Context, Request};
 use crate::decide::directory::is_deleted;
 use crate::decide::directory::{UserLookup, user_by_id};
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{has_all_rights, permitted_token, protected_owners, require_realm};
-use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
-use crate::record::{TokenType, TokenV1, UsageV1};
-use crate::secret::SecretText;
 use crate::settings::parse_duration;
 use crate::token::{Attempt, TokenError, Verification};
-use crate::user::{RealmName, ResolverSpec, Serial};
 
 /// Number of upcoming OTPs compared per token.
 const WINDOW: u32 = 10;

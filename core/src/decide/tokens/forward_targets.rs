@@ -1,11 +1,8 @@
 //! Keeps a forward token from following its target's serial to someone else's device.
 
-use tessera_texts::text;
-
 use crate::context::view::TokenChange;
-use crate::context::{Context, Intent};
+use crate::decide::prelude::*;
 use crate::decide::rights::device_routes::ForwardTokens;
-use crate::decision::Refusal;
 
 /// Fails if a forward token's target is created again or gets a new owner, unless that is the forward token's own. It
 /// makes no difference whether the forward token is disabled. A removed one guards nothing, so no undo restores it.

@@ -5,21 +5,14 @@
 //!
 //! LinOTP's `curTime` parameter is not supported, because callers could vary it to read any number of OTPs.
 
-use tessera_texts::text;
-
 use crate::decide::rights::token_effects::require_wherever_accepted;
 use crate::token::{Attempt, TokenError, UpcomingOtps};
-use std::sync::Arc;
 
-use crate::context::{Context, Request};
 use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::Selection;
 use crate::decide::rights::{permitted_token, require_permission_for_selection, require_unprotected_tokens};
-use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
-use crate::record::{Pin, TokenV1};
-use crate::secret::{Purpose, SecretText};
-use crate::user::Serial;
 
 /// Maximum number of OTPs per request, regardless of policy.
 const OTPS_MAX: u32 = 10_000;

@@ -1,16 +1,10 @@
 //! `admin/getTokenOwner`: the owner of a token.
 
-use std::collections::BTreeMap;
-
-use tessera_texts::text;
-
 use super::show::NO_USER_INFO;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
+use crate::decide::prelude::*;
 use crate::decide::rights::permitted_token;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::user::Serial;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TokenOwner {

@@ -10,39 +10,32 @@ mod owners;
 mod serial_choice;
 mod used_otps;
 
-use std::sync::Arc;
-
 use super::undo_journal;
 use crate::algo::hotp::DIGITS;
 use crate::algo::seed::key_bytes;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::audit::detail::format_token_count;
-use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::UserParams;
 use crate::decide::enrollment::draft::{load_draft, store};
 use crate::decide::enrollment::policies::{EnrollmentScope, PinStorage, random_pin, stored_pin};
 use crate::decide::otp_key::is_same_seed;
+use crate::decide::prelude::*;
 use crate::decide::reports::recorded_counts::token_count;
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decide::rights::reach::{Reach, is_placeholder};
 use crate::decide::rights::token_effects::affected_realms;
 use crate::decide::rights::{GrantedRealms, granted_realms, permission_denied, use_permission};
-use crate::decision::{Refusal, Stop};
 use crate::import::{ImportProblem, Row};
 use crate::policy::catalogue::admin;
-use crate::record::{Pin, TokenType, TokenV1};
-use crate::secret::{Purpose, SecretText};
 use crate::token::init::Init;
 use crate::token::{TokenDraft, UriNames, serial, tan};
-use crate::user::{Owner, RealmName, Serial};
 
 pub use limits::AddedTokens;
 use limits::{IncomingToken, Limits};
 use owners::{ResolvedOwners, Rights};
 use serial_choice::KnownSeeds;
-use tessera_texts::text;
 
 /// The range of plausible time steps, in seconds. A smaller number is probably an OTP length in the wrong column.
 const TIME_STEPS: std::ops::RangeInclusive<u64> = 10..=86_400;

@@ -2,11 +2,11 @@
 //! year in stock would count as unused on its first day, and the leavers job would override an administrator.
 
 use super::revocation::has_new_credential;
-use crate::context::Context;
 use crate::context::view::TokenChange;
+use crate::decide::prelude::*;
 use crate::decide::usage::idle::stored_mark;
 use crate::decide::usage::last_access::precision_seconds;
-use crate::record::{Key, LeaverMarkV1, key};
+use crate::record::LeaverMarkV1;
 
 pub(crate) fn update_marks(cx: &mut Context<'_>) {
     let now = cx.facts.now;

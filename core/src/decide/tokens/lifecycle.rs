@@ -1,19 +1,14 @@
 //! Removing, enabling, disabling, assigning and resetting tokens.
 
 use crate::decide::person::factor::is_unverified;
-use tessera_texts::text;
 
 use crate::decide::directory::known_logins::{last_known_login, record_token_login};
 use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::{change_token, clear_failures, remove_token};
-use crate::decision::{Refusal, Stop, required};
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use super::revocation::user::revoke_access;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::undo_journal;
-use crate::context::{Context, Intent, Request};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
 use crate::decide::enrollment::pending::activate;
@@ -25,6 +20,7 @@ use crate::decide::person::factor::is_lost;
 use crate::decide::person::{departure, required};
 use crate::decide::pin::{store_device_pin, store_pin};
 use crate::decide::policy_lookup::resolve_owner;
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::{
     ChangeCount, ChangesTokens, Selection, UserChange, audit_serials, audit_tokens,
 };
@@ -33,10 +29,8 @@ use crate::decide::rights::{
     require_smart_card_access, require_user,
 };
 use crate::policy::catalogue::{Action, admin};
-use crate::record::{TokenType, TokenV1, UndoAction};
-use crate::secret::SecretText;
+use crate::record::UndoAction;
 use crate::token::init::CardPins;
-use crate::user::{RealmName, Serial};
 
 /// `admin/remove`: removes tokens along with their usage records and challenges.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

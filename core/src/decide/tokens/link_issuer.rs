@@ -1,11 +1,6 @@
 //! An enrollment link works only while its issuer could still create it: an administrator, an API key, or whoever
 //! started its invitation job.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
-use crate::context::Context;
 use crate::context::view::View;
 use crate::decide::admins::api_key::{self, administrator_of_key};
 use crate::decide::admins::local_accounts::audit_name;
@@ -17,15 +12,12 @@ use crate::decide::enrollment::pending::{
     INVITED_BY_PREFIX, is_first_factor_only, open_invitation_with_expiry,
 };
 use crate::decide::person::account_status;
+use crate::decide::prelude::*;
 use crate::decide::rights::{require_enroll_permission, require_unprotected_users};
 use crate::decide::stored::invitation_jobs::{all_jobs, job_key};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Caller, Facts};
-use crate::decision::{Refusal, Stop};
-use crate::record::{InvitationJobV1, Key, TokenV1, key, token_info};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
-use crate::time::UnixMillis;
-use crate::user::{Owner, ResolverSpec, Serial};
+use crate::record::InvitationJobV1;
 
 /// Returns the token info keys of an administrator's resolver and ID, and of an API key's name.
 fn keys() -> [String; 3] {

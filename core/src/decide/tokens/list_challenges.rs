@@ -1,18 +1,13 @@
 //! `admin/checkstatus`: lists the challenges for a transaction, a token or a user.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use super::show::{TokenRow, row_without_owner};
-use crate::context::{Context, Request};
 use crate::decide::challenge::{StoredChallenge, all_for_token, find_by_transaction};
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, tokens_of};
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{require_any_realm, require_permission_for_tokens, require_user};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::ChallengeV1;
-use crate::user::{Serial, TransactionId};
 
 /// Lists challenges. At least one of `transaction`, `serial` and `user` is required, and their results are combined.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,23 +1,17 @@
 //! Revokes every route to a lost device.
 
-use std::collections::BTreeSet;
-
-use tessera_texts::text;
-
 use super::revocation::revoke_inactive;
 use super::undo_journal;
 use crate::context::view::TokenChange;
-use crate::context::{Context, Request};
 use crate::decide::otp_key::OtpKeys;
+use crate::decide::prelude::*;
 use crate::decide::rights::device_routes::{ForwardTokens, duplicates_of};
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::token_info::{self, FORWARD_SERIAL, LOST};
-use crate::record::{IndexKey, InfoValue, TokenV1, key};
-use crate::user::Serial;
+use crate::record::InfoValue;
+use crate::record::token_info::{FORWARD_SERIAL, LOST};
 
 /// Disables the tokens on a lost device without replacing them.
 #[derive(Clone, Debug)]

@@ -2,40 +2,33 @@
 
 mod submission;
 
-use tessera_texts::text;
-
 use self::submission::RECEIPT_KEY;
 pub use self::submission::Submission;
 use crate::decide::foreign_pin;
 use crate::decide::messages::compose::{Recipient, providers};
 use crate::decide::person::factor::replaced_methods;
-use crate::record::{Channel, InfoValue, Pin, TokenType, TokenV1};
-use std::collections::BTreeSet;
+use crate::record::InfoValue;
 use std::num::NonZeroU32;
-use std::sync::Arc;
 
 use super::lost_device;
-use crate::context::{Context, Intent, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
 use crate::decide::enrollment::draft::{load_draft, store};
 use crate::decide::enrollment::policies::EnrollmentScope;
 use crate::decide::person::factor::has_completed_enrollment;
 use crate::decide::person::factor::is_unverified;
+use crate::decide::prelude::*;
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::clear_failures;
 use crate::decide::usage::limits::find_exceeded_limit;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::enrollment::{LOST_TOKEN_PW_CONTENTS, LOST_TOKEN_PW_LEN, LOST_TOKEN_VALID};
 use crate::policy::value::IntOrDuration;
-use crate::record::token_info::{self, FORWARD_SERIAL, REPLACED_METHODS};
-use crate::secret::{Purpose, SecretText, random};
-use crate::time::UnixMillis;
+use crate::record::token_info::{FORWARD_SERIAL, REPLACED_METHODS};
+use crate::secret::random;
 use crate::time::validity_date::format_validity;
 use crate::token::init::{Init, SeedSource};
 use crate::token::serial;
-use crate::user::{Serial, UserEntry};
 
 /// The limits that the admin UI and the CLI propose. LinOTP's own call has only those of its policies.
 pub const DEFAULT_VALID_HOURS: u32 = 24;

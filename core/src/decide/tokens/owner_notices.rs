@@ -1,21 +1,17 @@
 //! Determines which changes a token's owner is told about. Like revocation, this inspects the writes of every decision,
 //! so it also covers requests added later.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use super::revocation::{has_new_credential, is_enrolled};
+use crate::context::Move;
 use crate::context::view::TokenChange;
-use crate::context::{Context, Intent, Move};
 use crate::decide::messages::notice_queue::{self, Priority};
 use crate::decide::messages::notifications::may_notify;
 use crate::decide::policy_lookup::realm_of_owner;
+use crate::decide::prelude::*;
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
 use crate::decide::usage::lockout::Lock;
-use crate::record::{Key, NoticeV1, Pin, Record, TokenEvent, TokenV1};
-use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::secret::{Purpose, Sealed, constant_time_eq};
-use crate::user::Serial;
+use crate::record::{NoticeV1, TokenEvent};
+use crate::secret::{Sealed, constant_time_eq};
 
 /// The maximum number of serials that one notice lists.
 const SERIALS_MAX: usize = 10;

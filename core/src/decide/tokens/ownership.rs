@@ -6,25 +6,19 @@
 
 pub mod owner_logins;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use super::revocation::has_new_credential;
 use crate::context::view::TokenChange;
-use crate::context::{Context, Intent};
 use crate::decide::directory::known_logins::{looked_up_users, recorded_login};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::realms_of;
 use crate::decide::person::accounts::Person;
 use crate::decide::person::factor::{awaits_first_use, is_factor, stored_factors};
 use crate::decide::person::{coverage, required};
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions;
-use crate::decision::Stop;
 use crate::policy::NO_REALM;
-use crate::record::{Key, Record, TokenIssuer, TokenTrustV1, TokenV1, key};
-use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::record::{TokenIssuer, TokenTrustV1};
 use crate::user::user_input::to_nfc;
-use crate::user::{Owner, RealmName, Serial};
 
 pub(crate) fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> {
     cx.view.stored_trust(serial).map(Arc::unwrap_or_clone)

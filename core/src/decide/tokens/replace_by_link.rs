@@ -1,25 +1,19 @@
 //! Replaces a lost token with an enrollment link.
 
-use tessera_texts::text;
-
 use super::enrollment_link::Invite;
 use super::lost_device;
 use super::losttoken::copy_pin;
-use crate::context::{Context, Intent, Request};
 use crate::decide::directory::user::UserParams;
 use crate::decide::enrollment::link::Invitation;
 use crate::decide::person::factor::is_lost;
 use crate::decide::policy_lookup::resolve_owner_or_fail;
+use crate::decide::prelude::*;
 use crate::decide::rights::reach::Reach;
 use crate::decide::rights::token_selection::audit_serials;
 use crate::decide::rights::{granted_realms, require_permission_for_tokens};
 use crate::decide::stored::tokens::change_token;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{Pin, TokenType};
-use crate::resolver::resolver_name::name_of;
 use crate::token::init::Init;
-use crate::user::{Serial, TransactionId};
 
 /// Disables a lost token and sends its owner a link for a new token with the same PIN.
 #[derive(Clone, Debug)]

@@ -1,22 +1,15 @@
 //! `admin/resync`: synchronizes a token's counter with its device using two consecutive OTPs.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
 use crate::decide::challenge;
 use crate::decide::directory::user::queue_key;
+use crate::decide::prelude::*;
 use crate::decide::rights::require_permission_for_selection;
 use crate::decide::rights::token_selection::Selection;
 use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
-use crate::decision::Stop;
 use crate::policy::catalogue::admin;
-use crate::record::TokenV1;
-use crate::secret::{SealError, SecretText};
+use crate::secret::SealError;
 use crate::token::{Attempt, OtpPair, TokenError};
-use crate::user::Serial;
 
 /// Resynchronizes the selected tokens. The reply is true if at least one token was resynchronized.
 #[derive(Clone, Debug, Default)]

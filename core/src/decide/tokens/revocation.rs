@@ -7,25 +7,17 @@ mod sessions;
 pub mod user;
 mod user_aliases;
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use self::sessions::LinkScope;
-use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decide::directory::user::realms_of;
 use crate::decide::enrollment::pending::is_pending;
 use crate::decide::person::factor::{CANCELLED, PAIRING_WITHDRAWN, is_unverified};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::record::token_info::FORWARD_SERIAL;
-use crate::record::{
-    CREDENTIAL_ID, IndexKey, InfoValue, PAIRING_STATE_KEY, TokenType, TokenV1, UNVERIFIED_KEY, key,
-    token_info,
-};
-use crate::secret::{Purpose, Sealed, constant_time_eq};
+use crate::record::{CREDENTIAL_ID, InfoValue, PAIRING_STATE_KEY, UNVERIFIED_KEY};
+use crate::secret::{Sealed, constant_time_eq};
 use crate::state::stored_tokens;
 use crate::token::pw::password_salt;
-use crate::user::{Owner, RealmName, Serial};
 
 #[derive(Default)]
 struct RevokedTokens {

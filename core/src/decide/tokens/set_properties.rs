@@ -1,17 +1,14 @@
 //! `admin/set`: changes individual token properties.
 
 use super::enroll::DESCRIPTION_LEN_MAX;
-use crate::context::{Context, Request};
 use crate::decide::enrollment::policies::{EnrollmentScope, PinStorage, stored_pin};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_permission_for_selection;
 use crate::decide::rights::token_selection::{ChangesTokens, Selection};
 use crate::decide::stored::tokens::change_token;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, admin};
-use crate::record::{InfoValue, TokenV1, UsageV1};
-use crate::secret::SecretText;
+use crate::record::InfoValue;
 use crate::time::validity_date::parse_validity;
-use crate::user::Serial;
 
 /// Maximum look-ahead and resync window. LinOTP has no limit, but each step costs one HMAC per wrong OTP.
 pub(crate) const WINDOW_MAX: u32 = 100_000;

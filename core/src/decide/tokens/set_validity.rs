@@ -1,19 +1,12 @@
 //! `admin/setValidity`: sets the validity period and usage limits of tokens.
 
-use std::collections::BTreeMap;
-
-use tessera_texts::text;
-
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::InfoValue;
-use crate::time::UnixMillis;
 use crate::time::validity_date::format_validity;
-use crate::user::Serial;
 
 /// The parameter value that removes a limit.
 const UNLIMITED: &str = "unlimited";

@@ -12,22 +12,17 @@ mod sorting;
 mod streaming;
 
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
 use std::ops::{ControlFlow, Deref, Range};
-use std::sync::Arc;
 
 use super::state::{StateCounts, TokenState, TokenStates};
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
+use crate::decide::prelude::*;
 use crate::decide::rights::{GrantedRealms, granted_realms};
-use crate::decision::facts::{LongList, Question, SerialPage};
-use crate::decision::{Refusal, Stop};
-use crate::record::{Key, OwnerHead, RawStr, TokenHead, TokenType, UsageV1};
+use crate::decision::facts::{LongList, SerialPage};
+use crate::record::{OwnerHead, RawStr, TokenHead};
 use crate::resolver::resolver_name::name_from_spec;
 use crate::state::ReadUsage;
 use crate::text::wildcard::matches_pattern;
-use crate::user::{Owner, RealmName, Serial};
 
 pub use row::{InfoView, OWNER_UNAVAILABLE, RowUser, TokenRow};
 pub use streaming::{LargePage, NextRows, ROWS_MAX, Rows, StreamTokens};
@@ -37,7 +32,6 @@ use filter::{OwnerFilter, RealmFilter, TextFilter};
 use leaver_filter::LeaverFilter;
 use owner_names::{OwnerName, OwnerNames};
 use sorting::SortBy;
-use tessera_texts::text;
 
 /// Lists tokens. The fields are raw request parameters, and empty strings are treated as absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

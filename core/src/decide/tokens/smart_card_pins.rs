@@ -4,13 +4,10 @@
 //! initializes the cards cannot remember hundreds of them. The record has one device PIN field, so both are encrypted
 //! as a single string.
 
-use crate::context::Context;
 use crate::decide::pin::store_device_pin;
-use crate::decision::Stop;
-use crate::record::TokenV1;
-use crate::secret::{Purpose, Sealed, SecretText};
+use crate::decide::prelude::*;
+use crate::secret::Sealed;
 use crate::token::init::CardPins;
-use crate::user::Serial;
 
 /// Separates the two PINs. A PIN cannot contain this character.
 const SEPARATOR: char = '\n';

@@ -1,17 +1,14 @@
 //! A token's one state, which every list, filter, count, page and command shows.
 
-use std::collections::BTreeSet;
-
 use crate::decide::person::departure;
 use crate::decide::person::factor::stored_awaits_setup;
+use crate::decide::prelude::*;
 use crate::decide::protection::unfamiliar;
 use crate::decide::usage::limits::{check_limits, find_exceeded_limit};
 use crate::decide::usage::lockout::Lock;
 use crate::named_enum;
-use crate::record::token_info::{self, FORWARD_SERIAL, read_date};
-use crate::record::{TokenHead, TokenType, TokenV1, UsageV1, key};
-use crate::state::StateRead;
-use crate::time::UnixMillis;
+use crate::record::TokenHead;
+use crate::record::token_info::{FORWARD_SERIAL, read_date};
 use crate::time::validity_date::parse_validity;
 
 /// Tokens count as expiring during their last two weeks, which leaves time to get a replacement.

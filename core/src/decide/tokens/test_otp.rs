@@ -1,15 +1,9 @@
 //! Tests an OTP without logging in, so that the helpdesk can find out why a user is being rejected.
 
-use tessera_texts::text;
-
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::permitted_token;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{TokenV1, UsageV1};
-use crate::secret::SecretText;
 use crate::token::{Attempt, TokenError, Verification};
-use crate::user::Serial;
 
 /// Number of counter values to search before the expected one.
 const LOOK_BEHIND: u64 = 100;

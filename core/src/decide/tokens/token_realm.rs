@@ -1,18 +1,14 @@
 //! `admin/tokenrealm`: sets the realms of a token.
 
-use std::collections::BTreeSet;
-
 use super::undo_journal;
-use crate::context::{Context, Intent, Request};
 use crate::decide::directory::user::{UserParams, queue_key};
 use crate::decide::enrollment::policies::{EnrollmentScope, check_realm_limits};
+use crate::decide::prelude::*;
 use crate::decide::rights::permitted_token;
 use crate::decide::stored::tokens::change_token;
-use crate::decision::{Refusal, Stop, required};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::admin;
 use crate::record::UndoAction;
-use crate::user::{RealmName, Serial};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetTokenRealms {

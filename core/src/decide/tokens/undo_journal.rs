@@ -1,19 +1,11 @@
 //! Keeps the previous state of changed tokens, for [`crate::decide::undo`].
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
-use crate::context::Context;
 use crate::context::view::TokenChange;
 use crate::decide::enrollment::pending::{is_pending, open_invitation};
+use crate::decide::prelude::*;
 use crate::decide::usage::lockout::is_lock_state_key;
 use crate::record::token_info::LOST;
-use crate::record::{
-    IndexKey, InfoValue, Key, OperationV1, Pin, Record, TokenInfo, TokenV1, TypedKey, UndoAction,
-    UndoEntryV1, UndoStatus, UsageV1, key,
-};
-use crate::state::StateRead;
-use crate::user::{Owner, Serial};
+use crate::record::{InfoValue, OperationV1, TokenInfo, TypedKey, UndoAction, UndoEntryV1, UndoStatus};
 
 /// Entries per token. A further change drops the oldest.
 const ENTRIES_PER_TOKEN_MAX: usize = 8;

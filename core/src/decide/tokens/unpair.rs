@@ -1,9 +1,8 @@
 //! `admin/unpair`: unpairs a token from the app that holds its key.
 
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_permission_for_selection;
 use crate::decide::rights::token_selection::{Selection, audit_tokens};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 
 /// Unpairs a token. The selection must match exactly one.

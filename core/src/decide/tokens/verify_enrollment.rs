@@ -4,22 +4,15 @@
 //! out.
 
 use crate::decide::person::factor::awaits_first_code;
-use std::sync::Arc;
 
-use tessera_texts::text;
-
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Request};
 use crate::decide::enrollment::pending::activate;
 use crate::decide::enrollment::policies::check_enable_limits;
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{permission_denied, require_unprotected_tokens, use_permission};
 use crate::decide::stored::tokens::change_token;
-use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
-use crate::secret::SecretText;
 use crate::token::{Attempt, Verification};
-use crate::user::Serial;
 
 /// `admin/verify`: checks the first OTP of a new token and returns whether it is valid.
 #[derive(Clone, Debug, Default)]

@@ -1,27 +1,20 @@
 //! Decides whether a token may be put back into an earlier state.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::outcome::SkipReason;
 use super::permissions::Permissions;
-use crate::context::Context;
 use crate::decide::directory::{UserLookup, resolver_ref, user_by_id};
 use crate::decide::enrollment::policies::{EnrollmentScope, check_owner_token_limits, count_active_tokens};
 use crate::decide::policy_lookup::value;
+use crate::decide::prelude::*;
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decide::rights::reach::is_placeholder;
 use crate::decide::rights::token_effects::affected_realms;
 use crate::decide::rights::{has_all_rights, protected_owners};
 use crate::decide::tokens::undo_journal::entries_of;
-use crate::decision::facts::Question;
-use crate::decision::{Refusal, Stop};
-use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::TOKENCOUNT;
-use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{IndexKey, TokenType, TokenV1, UndoEntryV1};
-use crate::resolver::resolver_name::is_local_admin_resolver;
+use crate::record::UndoEntryV1;
+use crate::record::token_info::FORWARD_SERIAL;
 use crate::state::{serials, stored_tokens};
-use crate::user::{Owner, RealmName, Serial};
 
 pub(super) struct Eligibility<'a> {
     pub(super) permissions: &'a Permissions,

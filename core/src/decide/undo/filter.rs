@@ -1,14 +1,9 @@
 //! Selects undo entries.
 
-use std::sync::Arc;
-
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::tokens::undo_journal;
-use crate::decision::Stop;
 use crate::decision::facts::LongList;
 use crate::record::{UndoAction, UndoEntryV1};
-use crate::time::UnixMillis;
-use crate::user::Serial;
 
 /// An entry is selected if it meets all of the conditions that are set.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

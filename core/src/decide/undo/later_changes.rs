@@ -2,15 +2,12 @@
 //!
 //! The check looks at the writes of every decision, so that it also covers requests added later.
 
-use std::collections::BTreeSet;
-
-use crate::context::Context;
 use crate::context::view::TokenChange;
+use crate::decide::prelude::*;
 use crate::decide::tokens::owner_notices::has_new_pin;
 use crate::decide::tokens::revocation::has_new_credential;
 use crate::decide::tokens::undo_journal::{entries_of, supersede, supersede_except_seeds};
-use crate::record::{UndoAction, key};
-use crate::user::Serial;
+use crate::record::UndoAction;
 
 pub(crate) fn supersede_entries(cx: &mut Context<'_>) {
     let changes = cx.view.token_changes();

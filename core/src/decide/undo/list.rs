@@ -1,18 +1,14 @@
 //! `undo/list`: the recent operations on tokens.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 use super::filter::UndoFilter;
 use super::permissions::Permissions;
-use crate::context::{Context, Request};
 use crate::decide::enrollment::pending::is_pending;
+use crate::decide::prelude::*;
 use crate::decide::rights::permission_denied;
-use crate::decision::Stop;
 use crate::policy::catalogue::admin;
-use crate::record::{IndexKey, OperationV1, UndoAction, UndoEntryV1};
-use crate::time::UnixMillis;
-use crate::user::Serial;
+use crate::record::{OperationV1, UndoAction, UndoEntryV1};
 
 const OPERATIONS_MAX: usize = 1000;
 const SAMPLE_SERIALS_MAX: usize = 3;

@@ -1,12 +1,11 @@
 //! Who may see and undo a change.
 
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::rights::reach::Reach;
 use crate::decide::rights::{GrantedRealms, granted_realms};
-use crate::decision::Stop;
 use crate::decision::facts::Administrator;
 use crate::policy::catalogue::admin;
-use crate::record::{TokenV1, UndoAction, UndoEntryV1};
+use crate::record::{UndoAction, UndoEntryV1};
 
 pub(super) struct Permissions {
     caller: Option<Administrator>,

@@ -1,19 +1,14 @@
 //! `admin/purge`: removes a token and every kept copy of it.
 
-use std::collections::BTreeSet;
-
 pub use tessera_proto::PurgeToken;
-use tessera_texts::text;
 
 use super::eligibility::protected_serials;
-use crate::context::{Context, Intent, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::{audit_realms, audit_tokens};
 use crate::decide::rights::{granted_realms, permission_denied, require_permission_for_tokens};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::tokens::undo_journal::{entries_of, key_of};
-use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
-use crate::user::Serial;
 
 /// A [`PurgeToken`] from a page that showed the token as deleted. It must not hit a token that was restored or enrolled since.
 #[derive(Clone, Debug)]

@@ -1,31 +1,23 @@
 //! `undo/restore`: undoes the selected changes, one batch of tokens per transaction.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::eligibility::Eligibility;
 use super::filter::UndoFilter;
 use super::outcome::{SkipReason, TokenOutcome};
 use super::permissions::Permissions;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
-use crate::context::{Context, Intent, Request};
 use crate::decide::directory::known_logins::recorded_login;
 use crate::decide::directory::users_by_id;
 use crate::decide::enrollment::pending::is_pending;
 use crate::decide::person;
+use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_realms;
 use crate::decide::tokens::revocation::{allow_pairing, has_new_credential, is_enrolled};
 use crate::decide::tokens::undo_journal::{
     BYTES_PER_TRANSACTION_MAX, entries_of, estimated_bytes, key_of, put_with_current_key,
 };
 use crate::decide::usage::lockout::clear_lockout;
-use crate::decision::availability::Availability;
-use crate::decision::{Refusal, Stop};
-use crate::record::{Key, Record, TokenV1, UndoAction, UndoEntryV1, UndoStatus, UsageV1};
-use crate::user::{Owner, ResolverSpec, Serial, UserId};
+use crate::record::{UndoAction, UndoEntryV1, UndoStatus};
 
 /// Tokens per transaction. A small batch rarely conflicts with logins, and stays within the limits on user lookups.
 const BATCH_SIZE: usize = 100;

@@ -1,12 +1,9 @@
 //! Determines whether a token has gone unused. A login that may have happened unrecorded counts as use.
 
-use std::sync::Arc;
-
 use super::last_access::precision_seconds;
-use crate::record::{LeaverMarkV1, LeaversV1, TokenHead, TokenType, UsageV1, key};
+use crate::decide::prelude::*;
+use crate::record::{LeaverMarkV1, LeaversV1, TokenHead};
 use crate::settings::Settings;
-use crate::state::StateRead;
-use crate::time::UnixMillis;
 
 #[must_use]
 pub fn job_state(state: &dyn StateRead) -> Arc<LeaversV1> {

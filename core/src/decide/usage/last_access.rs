@@ -1,9 +1,7 @@
 //! The `token.last_access` setting, which records when a token was last used.
 
-use crate::context::Context;
-use crate::record::UsageV1;
+use crate::decide::prelude::*;
 use crate::settings::{LastAccess, Settings};
-use crate::time::UnixMillis;
 
 // The strftime directives that keep each part of a time.
 const YEAR: &str = "Yyxc";

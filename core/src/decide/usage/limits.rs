@@ -1,11 +1,9 @@
 //! Checks whether a token is usable, and enforces its usage limits.
 
 use super::lockout::Lock;
-use crate::audit::reason::FailureReason;
-use crate::record::token_info::{self, InvalidTokenInfo, read_date};
-use crate::record::{EntryPoint, InfoValue, TokenInfo, TokenV1, UsageV1};
-use crate::time::UnixMillis;
-use crate::user::RealmName;
+use crate::decide::prelude::*;
+use crate::record::token_info::{InvalidTokenInfo, read_date};
+use crate::record::{InfoValue, TokenInfo};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnusableReason {

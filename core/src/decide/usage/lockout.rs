@@ -10,19 +10,15 @@
 use crate::decide::protection::unfamiliar;
 use crate::decide::token_holder::TokenHolder;
 use crate::policy::value::LockDuration;
-use std::sync::Arc;
 
 use crate::audit::AuditRowV1;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::policy_realms;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::authentication::LOCK_ENDS;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UnfamiliarFailuresV1, UsageV1};
-use crate::time::UnixMillis;
-use crate::user::{RealmName, Serial};
+use crate::record::{InfoValue, TokenInfo, UnfamiliarFailuresV1};
 
 /// Info key for the lock's expiry, in milliseconds of cluster time.
 const EXPIRY_KEY: &str = "lock.until";

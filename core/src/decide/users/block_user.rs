@@ -1,11 +1,7 @@
 //! `admin/block` and `admin/unblock`.
 
-use std::sync::Arc;
-
 pub use tessera_proto::UserBlock;
-use tessera_texts::text;
 
-use crate::context::{Context, Request};
 use crate::decide::directory::known_logins::record_token_login;
 use crate::decide::directory::subject::confirm_holder;
 use crate::decide::directory::user::{
@@ -13,14 +9,12 @@ use crate::decide::directory::user::{
     tokens_of, user_by_login,
 };
 use crate::decide::person::{block, departure, required};
+use crate::decide::prelude::*;
 use crate::decide::rights::token_effects::require_wherever_accepted;
 use crate::decide::rights::{granted_realms, is_permitted, require_unprotected_users, require_user};
 use crate::decide::tokens::revocation::user::{or_last_known, revoke_access};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{BlockV1, BlocksV1, Key};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
-use crate::user::{RealmName, Serial};
+use crate::record::{BlockV1, BlocksV1};
 
 /// Needs the `disable` or `enable` permission in the user's realm. Unless the request names a realm, it also covers the
 /// user's other realms in which the caller has that permission.

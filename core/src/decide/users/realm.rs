@@ -1,28 +1,19 @@
 //! Realms and the default realm.
 
-use tessera_texts::text;
-
 use crate::decide::rights::reach::placeholder_for;
-use crate::resolver::resolver_name::{
-    ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, parse_spec, spec,
-};
-use std::sync::Arc;
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, parse_spec, spec};
 
 use super::realm_aliases;
 use super::resolver::check_loadable;
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::granted_realms;
 use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
 use crate::decision::facts::LongList;
-use crate::decision::{Refusal, Stop, required};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::MANAGE_TOKEN;
-use crate::record::{IndexKey, Key, RealmV1, key};
+use crate::record::RealmV1;
 use crate::settings::DEFAULT_REALM;
 use crate::settings::user_lookup::first_resolver_key;
 use crate::state::serials;
-use crate::user::{RealmName, ResolverSpec};
 
 /// Deleting a realm holds a copy of all its tokens in memory, so larger realms are deleted one at a time.
 const SMALL_REALM_MAX: usize = 1000;

@@ -1,16 +1,8 @@
 //! Realm aliases: additional names, such as a Windows domain, by which requests can refer to a realm.
 
-use std::collections::BTreeSet;
-
-use tessera_texts::text;
-
-use crate::configuration::{ALIAS_PREFIX, Configuration};
-use crate::context::{Context, Request};
+use crate::configuration::ALIAS_PREFIX;
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
-use crate::decision::{Refusal, Stop, required};
-use crate::policy::catalogue::access::SystemRight;
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::user::RealmName;
 
 /// Maximum number of aliases per realm.
 const ALIASES_MAX: usize = 100;

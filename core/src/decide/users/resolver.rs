@@ -10,7 +10,6 @@ mod replace;
 mod save;
 
 pub use tessera_proto::{ReplaceResolver, ResolverReplacement};
-use tessera_texts::text;
 
 use crate::configuration::fields::resolver::implied_values;
 use crate::configuration::fields::secret_masking::resolver_syntax;
@@ -19,14 +18,11 @@ use crate::decide::directory::replaced_groups;
 use crate::decide::directory::subject;
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec, type_name};
 use crate::settings::masking::mask;
-use std::collections::BTreeMap;
 
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::mark_modified;
-use crate::decision::{Refusal, Stop, required};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Parameter, ResolverV1};
-use crate::user::{RealmName, ResolverName, ResolverSpec};
+use crate::record::{Parameter, ResolverV1};
+use crate::user::ResolverName;
 
 pub(crate) use self::config_keys::ResolverField;
 pub use self::connection_test::{

@@ -1,18 +1,11 @@
 //! An overview of resolvers and realms, with a health check of each resolver.
 
-use std::collections::BTreeMap;
-
 use super::realm::{GetRealms, RealmView};
 use super::resolver::ResolverView;
 use super::resolver_users::ListResolvers;
-use crate::context::{Context, Request};
 use crate::decide::directory::links::Links;
-use crate::decision::Stop;
-use crate::decision::facts::Question;
-use crate::policy::catalogue::access::SystemRight;
+use crate::decide::prelude::*;
 use crate::resolver::failure::ResolverFailure;
-use crate::resolver::resolver_name::is_local_admin_resolver;
-use crate::user::{RealmName, ResolverSpec};
 
 /// The login that health checks look up. It need not exist, since any answer shows that the resolver works.
 const PROBE_LOGIN: &str = "is-anybody-there";

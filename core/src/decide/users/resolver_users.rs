@@ -1,21 +1,13 @@
 //! Lists a resolver's users regardless of realm, and lists resolvers with their realms.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::resolver::{GetResolvers, ResolverView};
 use super::userlist::ListedUser;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, user_by_id};
 use crate::decide::directory::user_listing::list_users;
+use crate::decide::prelude::*;
 use crate::decide::rights::require_user;
-use crate::decision::availability::Availability;
 use crate::decision::facts::SearchTerm;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin;
-use crate::user::{Owner, RealmName, ResolverSpec, UserId};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResolverUsers {

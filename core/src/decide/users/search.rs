@@ -1,18 +1,11 @@
 //! Free-text user search across all realms that the administrator can access.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
-use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::{SearchWords, check_length, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
+use crate::decide::prelude::*;
 use crate::decide::rights::require_any_realm;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
 use crate::policy::catalogue::admin;
-use crate::resolver::resolver_name::{ADMIN_REALM, name_of};
 use crate::resolver::roster::{Freshness, RosterUser};
-use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FindUsers {

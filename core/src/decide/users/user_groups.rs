@@ -1,11 +1,9 @@
 //! The groups of one user.
 
-use crate::context::{Context, Request};
 use crate::decide::directory::groups::groups_of;
 use crate::decide::directory::user::{UserParams, identify_user};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_user;
-use crate::decision::availability::Availability;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 
 #[derive(Clone, Debug)]

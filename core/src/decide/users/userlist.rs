@@ -1,19 +1,13 @@
 //! `admin/userlist`: searches resolvers for users.
 
-use std::sync::Arc;
-
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decide::directory::user_listing::list_users;
+use crate::decide::prelude::*;
 use crate::decide::rights::require_user;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
 use crate::decision::facts::SearchTerm;
 use crate::policy::catalogue::admin;
-use crate::resolver::resolver_name::{name_of, spec};
+use crate::resolver::resolver_name::spec;
 use crate::text::wildcard::matches_pattern;
-use crate::user::{RealmName, ResolverSpec, UserEntry};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserList {

@@ -3,10 +3,9 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::record::{TokenV1, UsageV1, token_info};
 use crate::text::base64url;
 use crate::time::UnixMillis;
-use crate::token::TokenError;
+use crate::token::prelude::*;
 
 /// LinOTP's token info keys.
 pub(super) const CREDENTIAL_INFO_KEY: &str = "fido2_credential";

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use tessera_texts::text;
 
 use super::credential::{
     COUNTER_KEY, LAST_AUTH_AT, LAST_USER_VERIFIED, StoredCredential, USER_HANDLE, counter, format_timestamp,
@@ -11,20 +10,16 @@ use super::origins::Origins;
 use super::response::Assertion;
 use crate::algo::webauthn::{AuthenticatorStatus, Requirements};
 use crate::audit::reason::FailureReason;
-use crate::context::Context;
-use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{PolicyTarget, merged_list, value};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FIDO2_USER_VERIFICATION;
 use crate::policy::catalogue::authorization::FIDO2_ALLOWED_AUTHENTICATORS;
 use crate::policy::value::WordList;
-use crate::record::{InfoValue, TokenV1, token_info, transaction_root};
+use crate::record::transaction_root;
 use crate::secret::hmac_sha256;
 use crate::text::base64url;
 use crate::token::challenge::{challenged_user, read_data, validity_seconds};
-use crate::token::{
-    AnsweredChallenge, Attempt, Attribute, InfoUpdate, NewChallenge, Proof, TokenError, Verification,
-};
+use crate::token::prelude::*;
+use crate::token::{AnsweredChallenge, Attribute, InfoUpdate};
 
 /// The user verification requirement when a passkey is the only factor.
 pub(crate) const PASSWORDLESS_VERIFICATION: &str = "required";

@@ -5,11 +5,9 @@
 
 use super::credential::StoredCredential;
 use crate::algo::webauthn::origin;
-use crate::context::Context;
 use crate::decide::policy_lookup::{PolicyTarget, merged_list};
-use crate::decision::Stop;
 use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
-use crate::record::TokenV1;
+use crate::token::prelude::*;
 
 /// The origins accepted in addition to `https://<rp_id>`.
 pub(super) struct Origins {

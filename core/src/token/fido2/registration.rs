@@ -3,7 +3,6 @@
 use std::net::IpAddr;
 
 use serde_json::{Value, json};
-use tessera_texts::text;
 
 use super::credential::{
     COUNTER_KEY, CREDENTIAL_INFO_KEY, PHASE, PUBLIC_KEY_TYPE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE,
@@ -13,10 +12,8 @@ use super::login::{Fido2Challenge, is_allowed};
 use super::origins::Origins;
 use super::response::Attestation;
 use crate::algo::webauthn::{Algorithm, Credential, Requirements, WebauthnError, origin};
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, merged_list, resolve_owner_or_fail, value};
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::enrollment::{
     FIDO2_ALLOWED_AUTHENTICATORS, FIDO2_ATTESTATION, FIDO2_AUTHENTICATOR_TYPES, FIDO2_ORIGINS,
@@ -24,13 +21,11 @@ use crate::policy::catalogue::enrollment::{
 };
 use crate::policy::value::WordList;
 use crate::record::token_info::set_text;
-use crate::record::{CREDENTIAL_ID, IndexKey, InfoValue, Key, token_info};
-use crate::settings::Settings;
+use crate::record::{CREDENTIAL_ID, IndexKey, Key};
 use crate::text::base64url;
 use crate::text::url::Url;
-use crate::token::TokenDraft;
 use crate::token::challenge::validity_seconds;
-use crate::token::init::EnrollmentDetail;
+use crate::token::prelude::*;
 
 /// LinOTP's token info key for the pending challenge.
 const CHALLENGE_KEY: &str = "registration_challenge";

@@ -2,14 +2,10 @@
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
-use crate::context::Context;
 use crate::decide::policy_lookup::value_for_token;
-use crate::decision::Stop;
 use crate::policy::catalogue::Action;
-use crate::record::TokenV1;
-use crate::secret::SecretText;
 use crate::token::init::CallbackParams;
-use crate::user::Serial;
+use crate::token::prelude::*;
 
 /// Returns the token's callback URL, if a policy sets one. Fails if the token's realms have different URLs.
 pub(crate) fn url(

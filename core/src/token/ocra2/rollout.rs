@@ -7,19 +7,14 @@ use zeroize::Zeroizing;
 use super::{SEED_BYTES, build_url, callback, challenge_builder, challenge_data, signature};
 use crate::algo::ocra::Suite;
 use crate::algo::{HashAlgorithm, pbkdf2, seed};
-use crate::context::Context;
 use crate::decide::directory::user::{identify_user, tokens_of};
 use crate::decide::stored::transaction_id::fresh_id;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{QRTANURL, QRTANURL_INIT};
 use crate::record::token_info::set_text;
-use crate::record::{TokenInfo, TokenType, TokenV1, token_info};
-use crate::secret::{Purpose, Sealed, SecretText};
-use crate::settings::Settings;
+use crate::secret::{Purpose, Sealed};
+use crate::token::challenge;
 use crate::token::hmac::requested_seed;
-use crate::token::init::{EnrollmentDetail, Init};
-use crate::token::{NewChallenge, TokenDraft, challenge};
-use crate::user::Serial;
+use crate::token::prelude::*;
 
 /// LinOTP's token info key for the rollout phase.
 const ROLLOUT: &str = "rollout";

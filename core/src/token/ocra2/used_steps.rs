@@ -3,9 +3,9 @@
 //! A used step stays open for an unpredictable challenge, because answering that challenge closes it. But a resync, or a
 //! client that chooses its own challenge, can consume the same response and leave the challenge open.
 
-use crate::record::token_info::{self, InvalidTokenInfo};
-use crate::record::{InfoValue, UsageV1};
+use crate::record::token_info::InvalidTokenInfo;
 use crate::time::UnixMillis;
+use crate::token::prelude::*;
 use crate::token::{AnsweredChallenge, InfoUpdate};
 
 /// The usage info key for the time of the last [`close`], in milliseconds.

@@ -7,22 +7,18 @@ use crate::algo::phone::{
     Decision, MESSAGE_MAX, Pairing, PairingResponse, PhoneTokenType, PushChallenge, PushContent,
     transaction_number, verify_decision,
 };
-use crate::context::Context;
-use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
-use crate::decision::{Refusal, Stop};
+use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
 use crate::message::template::MessageBody;
 use crate::policy::catalogue::authentication::{PUSHTOKEN_CHALLENGE_URL, PUSHTOKEN_PAIRING_URL};
+use crate::record::Channel;
 use crate::record::token_info::set_text;
-use crate::record::{Channel, InfoValue, TokenInfo, TokenV1, token_info};
-use crate::secret::SecretText;
 use crate::text::base64url;
-use crate::token::TokenDraft;
-use crate::token::init::EnrollmentDetail;
 use crate::token::phone::endpoint::{self, LINOTP_PAIRING_PATH};
 use crate::token::phone::pairing::{self, partition_of, server_key};
 use crate::token::phone::{
     CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, client_text, phone_refusal, set_state, state,
 };
+use crate::token::prelude::*;
 
 /// LinOTP's token info keys.
 const PUBLIC_KEY: &str = "user_dsa_public_key";

@@ -9,25 +9,20 @@ use sha2::{Digest as _, Sha256};
 
 use super::{PRIVACYIDEA_APP, PUSH_APP_KEY, PushChallengeData, PushResponse, UNPAIRED, append_origin};
 use crate::algo::rsa::{SigningKey, is_signed_by_phone, is_usable_phone_key};
-use crate::context::Context;
-use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
 use crate::decision::facts::Question as Outside;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{PUSH_CONFIRMATION, PUSHTOKEN_PAIRING_URL};
 use crate::policy::value::WordList;
 use crate::record::token_info::set_text;
-use crate::record::{TokenInfo, TokenType, TokenV1, token_info};
-use crate::secret::{Keyring, SecretText, constant_time_eq};
+use crate::secret::constant_time_eq;
 use crate::text::url::Url;
 use crate::time::UnixMillis;
+use crate::token::PhoneStatus;
 use crate::token::challenge::challenged_user;
-use crate::token::init::EnrollmentDetail;
 use crate::token::phone::endpoint::{self, PRIVACYIDEA_PAIRING};
 use crate::token::phone::{Callback, KEY_RECEIVED, set_state, state};
-use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError, seed_text};
-use crate::user::Serial;
+use crate::token::prelude::*;
 
 /// Tessera's token info keys.
 const PUBLIC_KEY: &str = "phone_public_key";

@@ -1,7 +1,7 @@
 //! Renders tokens, challenges and results in the format that LinOTP's self-service application expects.
 
-use serde_json::{Map, Value, json};
-use tessera_api_http::reply::{self, Reply, png_uri};
+use serde_json::Map;
+use tessera_api_http::reply::png_uri;
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::challenge::ChallengeReply;
 use tessera_core::decide::login::transaction::ChallengeStatus;
@@ -12,6 +12,7 @@ use tessera_core::time::UnixMillis;
 
 use crate::linotp::admin::show;
 use crate::linotp::validate::response;
+use crate::prelude::*;
 
 pub(super) fn token(own_token: &OwnToken) -> Map<String, Value> {
     let row = &own_token.row;

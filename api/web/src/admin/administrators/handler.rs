@@ -1,9 +1,6 @@
 //! `/manage/administrators`: lists, adds and removes administrators.
 
 use tessera_api_http::auth::session;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::admins::local_accounts::{
     AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
 };
@@ -13,12 +10,10 @@ use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::FindUsers;
-use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::{Administrator, Caller};
 use tessera_core::policy::role::Holder;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use tessera_core::user::{RealmName, ResolverSpec};
-use tessera_texts::text;
+use tessera_core::user::ResolverSpec;
 
 use super::role_form::RoleForm;
 use super::view::{AdministratorsPage, LocalAdmin};
@@ -30,6 +25,7 @@ use crate::admin::tokens::link_page::link_page;
 use crate::components::role::holder_label;
 use crate::components::{GroupPicker, form_problem};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const PAGE: &str = Tab::Administrators.url();
 

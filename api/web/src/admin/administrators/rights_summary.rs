@@ -6,7 +6,8 @@ use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::definitions;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
-use tessera_texts::{Language, msg, say};
+
+use crate::prelude::*;
 
 /// The scopes that together make up full access.
 const SCOPES: [Scope; 5] = [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::System, Scope::Tools];

@@ -1,16 +1,13 @@
 //! The form fields that select a role, its realms and a holder from a directory.
 
-use maud::{Html, html};
-use tessera_api_http::params::Params;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::roles::{RoleEntry, RoleHolder, RoleParams};
-use tessera_core::decision::Refusal;
 use tessera_core::policy::role::Role;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
-use tessera_texts::{Label, Language, msg};
 
 use crate::components::role::role_label;
-use crate::components::{GroupPicker, checkbox, field, select_field, text, text_field};
+use crate::components::{GroupPicker, checkbox, select_field, text, text_field};
+use crate::prelude::*;
 
 const ALL_REALMS: &str = "*";
 

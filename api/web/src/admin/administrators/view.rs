@@ -1,13 +1,11 @@
 //! Renders administrators and their roles, and the dialogs that change them.
 
-use maud::{Html, html};
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decide::admins::roles::{HolderStatus, RoleEntry, RoleHolder};
 use tessera_core::decide::users::search::UserSearchResult;
 use tessera_core::policy::role::{Holder, Role};
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, name_of};
 use tessera_core::user::ResolverSpec;
-use tessera_texts::{Language, msg, say};
 
 use super::PAGE;
 use super::rights_summary::rights_summary;
@@ -17,10 +15,8 @@ use crate::admin::resolvers::view::user_count;
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::row::entry_name;
 use crate::components::role::{holder_label, role_label};
-use crate::components::{
-    Icon, StatusStyle, alert, button, cancel_button, dialog_buttons, field, hidden_input, url_encode,
-};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const MAX_LISTED_USERS: usize = 10;
 

@@ -1,20 +1,14 @@
 //! Shows the impact of a change that has no form, and makes the change once it is confirmed.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::impact::preview;
 use tessera_core::context::Request;
 use tessera_core::decide::impact::Impact;
-use tessera_core::decision::Refusal;
-use tessera_texts::{Label, Language};
 
 use super::task_page;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::{cancel_button, extract_refusal, hidden_input, impact, problem_text};
+use crate::components::{extract_refusal, impact};
+use crate::prelude::*;
 
 pub(super) struct Confirmation<'a> {
     pub(super) title: &'a str,

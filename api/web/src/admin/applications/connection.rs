@@ -1,19 +1,15 @@
 //! Renders an application's connection, and the settings to enter on its devices.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::reply::Reply;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::system::applications::{ApplicationEntry, key_id};
 use tessera_core::record::ApplicationKind;
-use tessera_core::secret::SecretText;
-use tessera_texts::{Language, msg, say};
 
 use super::labels::{kind_label, warning};
 use super::{LIST_URL, oidc, task_page, url};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::Editor;
-use crate::components::{Icon, StatusStyle, button, copyable_secret, url_encode};
+use crate::components::copyable_secret;
+use crate::prelude::*;
 
 const KEY_FILE: &str = "/etc/security/tessera.key";
 

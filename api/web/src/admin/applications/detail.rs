@@ -1,10 +1,5 @@
 //! `/manage/applications/{name}`: an application's rules, connection and recent logins, and the changes that have no form.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::applications::recent_logins;
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::audit::reason::FailureReason;
@@ -15,9 +10,7 @@ use tessera_core::decide::system::applications::{
     RemoveApplication, RevokeApplicationKey, SetApplication, with_current_names,
 };
 use tessera_core::decide::system::radius_clients::RemoveRadiusClient;
-use tessera_core::decision::Refusal;
 use tessera_node::audit::CheckedAuditRow;
-use tessera_texts::{Label, Language, msg, say, text};
 
 use super::confirmation::Confirmation;
 use super::connection::Connection;
@@ -33,8 +26,9 @@ use crate::admin::tokens::row::user_url;
 use crate::admin::user_list::LISTING_TIMEOUT;
 use crate::components::audit_event::unread_note;
 use crate::components::loaded::{Loaded, load, loading_timeout};
-use crate::components::{GroupPicker, Icon, breadcrumbs, button, table_head, url_encode};
+use crate::components::{GroupPicker, table_head};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("system/getApplications");

@@ -4,19 +4,13 @@ pub(super) mod table;
 
 use std::ops::ControlFlow;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::impact::preview;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::applications::{
     ApplicationEntry, ApplicationWarning, CheckApplications, ListApplications, OidcChange, SetApplication,
     WarningKind,
 };
-use tessera_core::decision::Refusal;
 use tessera_core::record::{ApplicationKind, Key, OidcOptionsV1};
-use tessera_texts::{msg, say, text};
 
 use self::table::Table;
 use super::connection::Connection;
@@ -27,8 +21,9 @@ use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
 use crate::components::impact::{self, is_unreviewed};
 use crate::components::loaded::{load, loading_timeout};
-use crate::components::{GroupPicker, Note, Tone, button, cancel_button, hidden_input, user_realms};
+use crate::components::{GroupPicker, user_realms};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(
     call: &mut Call,

@@ -1,14 +1,13 @@
 //! Describes applications in words.
 
-use maud::{Html, ToHtml, html};
+use maud::ToHtml;
 use tessera_core::decide::system::applications::{
     ApplicationStatus, ApplicationWarning, Enrollment, with_current_names,
 };
-use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, TokenType};
-use tessera_texts::{Language, msg, say};
+use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor};
 
 use crate::components::token::type_label;
-use crate::components::{Icon, StatusStyle};
+use crate::prelude::*;
 
 pub(super) const fn kind_label(language: Language, kind: ApplicationKind) -> &'static str {
     language.say(match kind {

@@ -1,15 +1,8 @@
 //! `/manage/applications`: the applications, followed by the callers that belong to none.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::applications::{OtherCallers, other_callers};
 use tessera_core::configuration::application::Application;
 use tessera_core::decide::system::applications::{CheckApplications, ListApplications};
-use tessera_core::time::UnixMillis;
-use tessera_texts::{Language, msg, say};
 
 use super::labels::{badge, enrollment_text, kind_label, rules};
 use super::{LIST_URL, Statuses, editor, radius_client, url};
@@ -18,8 +11,9 @@ use crate::admin::forms::Editor;
 use crate::admin::user_list::LISTING_TIMEOUT;
 use crate::components::audit_event::unread_note;
 use crate::components::loaded::{load, loading_timeout};
-use crate::components::{Icon, button, empty_state, table_head};
+use crate::components::{empty_state, table_head};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("system/getApplications");

@@ -1,12 +1,11 @@
 //! The parts of the pages and the form that only OpenID Connect applications have.
 
-use maud::{Html, html};
 use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::record::{OidcClientV1, SigningAlgorithm};
-use tessera_texts::{Label, Language, msg};
 
 use crate::admin::forms::Control::{self, Choice, Lines, Number, Text};
 use crate::admin::forms::{Field, Group};
+use crate::prelude::*;
 
 /// What a switch is called when it is off, and when it is on.
 type States = (Label, Label);

@@ -1,16 +1,10 @@
 //! The form of a RADIUS client. Its fields are named after the parameters of `/system/setRadiusClient`.
 
-use maud::html;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::configuration::Configuration;
 use tessera_core::configuration::application::Application;
 use tessera_core::configuration::radius_client::RadiusClientEntry;
 use tessera_core::decide::system::radius_clients::SetRadiusClient;
 use tessera_core::record::{ApplicationKind, Key};
-use tessera_core::secret::SecretText;
-use tessera_texts::{Language, msg, say};
 
 use super::connection::{radius_settings, secret_page};
 use super::{LIST_URL, task_page, url};
@@ -18,7 +12,8 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Control::{Checkbox, Choice, Secret, Text};
 use crate::admin::forms::{Editor, Field, Group};
-use crate::components::{dialog_buttons, hidden_input, url_encode, user_realms};
+use crate::components::user_realms;
+use crate::prelude::*;
 
 /// Edits a client of an application, or adds one that follows LinOTP's rules.
 pub(super) async fn page(

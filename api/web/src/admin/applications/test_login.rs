@@ -1,9 +1,5 @@
 //! Runs a real login at an application.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::applications::run_test;
 use tessera_api_ops::audit::labels::reason_label;
 use tessera_api_ops::radius_clients;
@@ -11,13 +7,11 @@ use tessera_core::audit::detail::Detail;
 use tessera_core::configuration::application::Application;
 use tessera_core::record::FirstFactor;
 use tessera_proto as proto;
-use tessera_texts::{Language, msg, say};
 
 use super::{task_page, url};
 use crate::admin::context::AdminContext;
-use crate::components::{
-    Tone, alert, button, extract_refusal, field, hidden_input, password_input, problem_text, verbatim_input,
-};
+use crate::components::{extract_refusal, password_input, verbatim_input};
+use crate::prelude::*;
 
 pub(super) async fn page(
     call: &mut Call,

@@ -1,15 +1,10 @@
 //! `/manage/audit`: searches the audit log. Uses the same query and audit action as `/audit/search`.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::audit::{filter, find, search_failure};
 use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::action::ActionClass;
 use tessera_core::audit::search::Query;
-use tessera_core::time::UnixMillis;
 use tessera_node::audit::CheckedAuditRow;
-use tessera_texts::msg;
 
 use super::recent_events;
 use super::view::{AuditPage, Row};
@@ -17,6 +12,7 @@ use crate::admin::context::AdminContext;
 use crate::components::audit_event::EventKind;
 use crate::components::pager::{Pager, page_number};
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// Entries per page, counted before repeats are collapsed.
 const ROWS_PER_PAGE: u64 = 50;

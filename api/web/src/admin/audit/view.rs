@@ -1,6 +1,5 @@
 //! Renders the audit log, newest entry first.
 
-use maud::{Html, html};
 use tessera_api_ops::audit::labels::reason_label;
 use tessera_api_ops::audit::login_filter::LoginFilter;
 use tessera_api_ops::audit::search_form::{EventFilter, Search, TimeFilter};
@@ -8,14 +7,13 @@ use tessera_core::audit::AuditRowV1;
 use tessera_core::audit::login_method::{LoginMethod, ONE_FACTOR};
 use tessera_core::audit::login_outcome::LoginOutcome;
 use tessera_core::audit::search::timestamp;
-use tessera_core::time::UnixMillis;
-use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::components::audit_event::{EventKind, method_label};
 use crate::components::pager::Pager;
 use crate::components::timestamp::{RelativeDay, format_absolute};
-use crate::components::{StatusStyle, Timestamp, dropdown, empty_state, search_input, url_encode};
+use crate::components::{Timestamp, empty_state, search_input};
+use crate::prelude::*;
 
 /// Entries further apart than this are never collapsed.
 const MAX_GAP_SECONDS: u64 = 600;

@@ -1,20 +1,14 @@
 //! `/manage/branding/mail/{kind}`: edits and previews an email template.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
-use tessera_core::decision::Refusal;
 use tessera_core::message::template::Mail;
 use tessera_core::settings::branding::mail::{MailKind, MailPart, MailTemplate, TemplateError};
-use tessera_texts::{Label, Language, msg, say};
 
 use super::setting_field::{SettingField, save};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
-use crate::components::{breadcrumbs, field, hidden_input};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Settings).await?;

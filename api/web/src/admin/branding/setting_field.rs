@@ -1,12 +1,8 @@
 //! A form field that edits one setting.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_core::decide::system::settings::{ChangeSettings, SettingChange};
-use tessera_core::decision::Refusal;
 
-use crate::components::hidden_input;
+use crate::prelude::*;
 
 #[derive(Clone, Debug)]
 pub(super) struct SettingField {

@@ -2,19 +2,15 @@
 
 use std::time::Duration;
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::cluster::{self, leave_cluster, node_param, remove_node};
 use tessera_core::decide::cluster::node_registry::AuditClusterCommand;
-use tessera_core::decision::Refusal;
 use tessera_node::RunError;
-use tessera_texts::{msg, say};
 
 use super::PAGE;
 use super::handler::render_page;
 use crate::admin::flash::Flash;
 use crate::components::form_problem;
+use crate::prelude::*;
 
 const COMPARE_TIMEOUT: Duration = Duration::from_secs(8);
 

@@ -1,17 +1,12 @@
 //! `/manage/cluster/add`: issues the join token and setup commands for a new node, and tracks its progress.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::cluster::node_registry::{self, InviteNode};
 use tessera_core::record::NodeEntry;
-use tessera_texts::{Label, Language, msg, say};
 
 use super::{PAGE, joining};
 use crate::admin::context::AdminContext;
-use crate::components::{Note, Tone, button, cancel_button, field, hidden_input, problem_text};
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// Maximum length of a hostname (RFC 1035, 2.3.4).
 const MAX_HOST_LEN: usize = 253;

@@ -2,20 +2,14 @@
 //! file on the client.
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
-use maud::html;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
-use tessera_core::secret::{SecretText, constant_time_eq};
-use tessera_core::time::UnixMillis;
+use tessera_core::secret::constant_time_eq;
 use tessera_node::backup::container::PASSPHRASE_CHARACTERS_MIN;
 use tessera_node::backup::{self, BackupSecret, StartBackupError};
-use tessera_texts::{msg, say};
 
 use super::PAGE;
 use crate::admin::context::AdminContext;
-use crate::components::field;
 use crate::layout::Section;
+use crate::prelude::*;
 
 const OCTET_STREAM: HeaderValue = HeaderValue::from_static("application/octet-stream");
 

@@ -3,21 +3,16 @@
 //! The page uses local state, so it works without a quorum. As in the `/cluster` API, each operation has its own
 //! route and permission. These routes accept only POST, so following a link never changes anything.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::cluster;
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_core::decide::cluster::node_registry;
 use tessera_node::Members;
-use tessera_texts::{msg, say};
 
 use super::{PAGE, backup, integrity, joining, load, nodes, offers, quorum, warnings};
 use crate::admin::context::AdminContext;
 use crate::admin::health_cache::HealthCache;
-use crate::components::{Icon, Tone, button, cancel_button, hidden_input};
 use crate::layout::{Notice, Section};
+use crate::prelude::*;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     match call.params.text("ask") {

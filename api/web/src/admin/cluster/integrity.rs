@@ -2,17 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_core::decide::cluster::key_rotation::current_key;
-use tessera_core::decision::Refusal;
 use tessera_node::Members;
-use tessera_texts::{Language, msg, say, text};
 
 use super::offers;
 use crate::admin::context::AdminContext;
-use crate::components::StatusStyle;
+use crate::prelude::*;
 
 /// Audit log entries verified per batch.
 const BATCH_SIZE: usize = 20_000;

@@ -1,13 +1,10 @@
 //! The card of a node that is joining.
 
-use maud::{Html, html};
 use tessera_core::record::NodeEntry;
-use tessera_core::time::UnixMillis;
 use tessera_node::Members;
-use tessera_texts::{msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::hidden_input;
+use crate::prelude::*;
 
 /// Returns `None` once the node is a voter, has been removed or has an expired join token.
 pub(super) fn card(

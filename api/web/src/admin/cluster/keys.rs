@@ -2,20 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::cluster::{known_keys, node_list, rotate_key};
 use tessera_core::secret::KeyId;
 use tessera_node::KeyStatus;
-use tessera_texts::{Language, msg, say};
 
 use super::PAGE;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::{Note, Tone, alert, form_problem, hidden_input, table_head};
+use crate::components::{form_problem, table_head};
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// `GET /manage/cluster/keys`.
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {

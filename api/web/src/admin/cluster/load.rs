@@ -2,13 +2,11 @@
 
 use std::time::Duration;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
 use tessera_core::record::IndexKey;
 use tessera_core::state::StateRead as _;
-use tessera_texts::{Language, msg, say};
 
 use super::PAGE;
+use crate::prelude::*;
 
 pub(super) fn panel(call: &Call, language: Language) -> Html {
     let (shared, load) = (&call.shared, call.shared.metrics.load());

@@ -1,14 +1,12 @@
 //! The node table, with each node's menu.
 
-use maud::{Html, html};
 use tessera_api_ops::cluster::node_list;
 use tessera_node::store::{NodeStatus, Role};
 use tessera_node::{Members, MembershipState};
-use tessera_texts::{Label, Language, msg, say};
 
 use super::{offers, unreachable_voters};
 use crate::admin::context::AdminContext;
-use crate::components::{Icon, StatusStyle, hidden_input};
+use crate::prelude::*;
 
 /// A node is shown as in sync if it is fewer than this many log entries behind. Some lag is normal under load.
 const SYNC_LAG_THRESHOLD: u64 = 100;

@@ -1,12 +1,10 @@
 //! Describes the cluster's quorum and fault tolerance.
 
-use maud::Html;
 use tessera_api_ops::cluster::node_list;
 use tessera_node::Members;
-use tessera_texts::{Label, Language, msg, say};
 
 use super::unreachable_voters;
-use crate::components::{Note, Tone};
+use crate::prelude::*;
 
 pub(super) fn banner(language: Language, members: &Members, is_healthy: bool) -> Html {
     let voters = members.nodes.iter().filter(|(node, _)| node.voter).count();

@@ -1,15 +1,13 @@
 //! Cluster warnings and how to resolve them.
 
-use maud::Html;
 use tessera_api_ops::cluster::node_list;
 use tessera_core::decide::system::doctor::audit_log;
 use tessera_node::store::LocalStatus;
 use tessera_node::{HealthWarning, Members, MembershipState, ZoneWarning};
-use tessera_texts::{Language, msg, say};
 
 use super::{offers, unreachable_voters};
 use crate::admin::context::AdminContext;
-use crate::components::{Note, Tone, button};
+use crate::prelude::*;
 
 pub(super) fn all(ctx: &AdminContext, members: &Members, local: &LocalStatus) -> Vec<Html> {
     let (language, mut all) = (ctx.language, Vec::new());

@@ -1,7 +1,6 @@
 //! Building blocks of the dashboard.
 
-use maud::{Html, html};
-use tessera_texts::{Language, msg};
+use crate::prelude::*;
 
 pub(super) fn empty_note(text: &str) -> Html {
     html! { p.soft { (text) } }

@@ -1,10 +1,9 @@
 //! Draws logins as stacked bars. Coordinates are percentages, so the chart stretches while its text keeps its size.
 
-use maud::{Html, html};
 use tessera_api_ops::login_stats::LoginCounts;
-use tessera_texts::{Language, msg, say};
 
 use super::card::svg_percent;
+use crate::prelude::*;
 
 /// The number of steps on the vertical axis.
 const STEPS: u64 = 4;

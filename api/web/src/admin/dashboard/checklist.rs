@@ -1,14 +1,12 @@
 //! Renders the setup checklist.
 
-use maud::{Html, html};
 use tessera_core::decide::system::setup_checklist::SetupProgress;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
-use tessera_texts::{Label, msg, say};
 
 use super::card::share_bar;
 use crate::admin::context::AdminContext;
-use crate::components::{Icon, url_encode};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(super) struct Checklist<'a> {
     pub(super) progress: SetupProgress,

@@ -4,12 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use maud::{Html, html};
 use tessera_core::configuration::application::Application;
 use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::user_status::{StatusCounts, UserStatus};
-use tessera_core::record::TokenType;
-use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note, key_figure, percent, ranking_item, share_bar};
 use crate::admin::applications::labels::{badge, enrollment_text};
@@ -18,8 +15,8 @@ use crate::admin::context::AdminContext;
 use crate::admin::user_list::status_label;
 use crate::components::loaded::Loaded;
 use crate::components::token::type_label;
-use crate::components::{StatusStyle, url_encode};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Html {
     let realms = coverage.ready().map_or(&[][..], Vec::as_slice);

@@ -3,11 +3,6 @@
 use std::time::Duration;
 
 use futures::future::OptionFuture;
-use maud::html;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_api_ops::login_stats::LoginStats;
 use tessera_api_ops::user_status;
@@ -17,9 +12,7 @@ use tessera_core::decide::system::applications::CheckApplications;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::system::setup_checklist::SetupProgress;
-use tessera_core::decision::Refusal;
 use tessera_core::settings::branding::HIDE_CHECKLIST_KEY;
-use tessera_texts::{msg, text};
 
 use super::checklist::Checklist;
 use super::enrollment;
@@ -30,8 +23,9 @@ use super::resolver_probes::ResolverProbes;
 use crate::admin::applications::url as application_url;
 use crate::admin::context::AdminContext;
 use crate::components::loaded::{FULL_TIMEOUT, Loaded, load, loading_timeout};
-use crate::components::{Icon, button, search_input};
+use crate::components::search_input;
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Dashboard).await?;

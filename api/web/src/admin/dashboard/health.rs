@@ -1,9 +1,7 @@
 //! Renders the health of nodes, resolvers and providers, and the doctor's findings.
 
-use maud::{Html, html};
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::record::Channel;
-use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note};
 use crate::admin::doctor::severity_badge;
@@ -11,8 +9,8 @@ use crate::admin::providers;
 use crate::admin::resolvers::view::resolver_url;
 use crate::admin::settings::view::Tab;
 use crate::components::loaded::{Loaded, pending_link};
-use crate::components::{Icon, StatusStyle};
 use crate::layout::{Health, Section};
+use crate::prelude::*;
 
 const FINDINGS_MAX: usize = 4;
 

@@ -2,20 +2,18 @@
 
 use std::ops::Range;
 
-use maud::{Html, html};
 use tessera_api_ops::audit::labels::reason_label;
 use tessera_api_ops::audit::login_filter::LoginFilter;
 use tessera_api_ops::audit::search_form::{EventFilter, Search};
 use tessera_api_ops::login_stats::{LoginCounts, LoginStats};
 use tessera_core::audit::login_outcome::LoginOutcome;
-use tessera_core::time::UnixMillis;
-use tessera_texts::{Language, msg, say};
 
 use super::card::{card, empty_note, key_figure, optional_link, percent, ranking_item};
 use super::chart;
 use super::period::{Interval, Period};
 use crate::components::loaded::Loaded;
 use crate::layout::Section;
+use crate::prelude::*;
 
 const REASONS_MAX: usize = 6;
 const REJECTED: LoginOutcome = LoginOutcome::Rejected(None);

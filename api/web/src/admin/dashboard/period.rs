@@ -4,11 +4,10 @@ use std::ops::Range;
 
 use tessera_api_ops::login_stats::recent_hours;
 use tessera_core::named_enum;
-use tessera_core::time::UnixMillis;
 use tessera_core::time::time_zone::Zone;
-use tessera_texts::{Language, msg};
 
 use crate::components::timestamp::format_month_day;
+use crate::prelude::*;
 
 named_enum! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,10 +1,6 @@
 //! `/manage/tokens/new`: enrolls a token and verifies its first code.
 
-use maud::Html;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::enroll_params;
 use tessera_core::algo::otpauth::OtpParameters;
 use tessera_core::decide::directory::user::UserParams;
@@ -16,13 +12,9 @@ use tessera_core::decide::tokens::show::ShowTokens;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
 use tessera_core::decide::users::userlist::UserList;
-use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::SearchTerm;
-use tessera_core::record::TokenType;
-use tessera_core::secret::SecretText;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 use tessera_core::token::serial::NextSerial;
-use tessera_texts::{msg, text};
 
 use super::view::{
     EnrollForm, EnrollMethod, first_code_form, first_code_page, one_time_secrets_page, pairing_page,
@@ -32,9 +24,10 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row::{full_name, user_url};
+use crate::components::form_problem;
 use crate::components::token::token_url;
-use crate::components::{form_problem, problem_text};
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// Maximum number of unassigned tokens to suggest. Any other serial can be typed in.
 const MAX_SUGGESTIONS: u64 = 50;

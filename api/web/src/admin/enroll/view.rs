@@ -1,16 +1,13 @@
 //! Renders the enrollment form, and the pages that follow it: QR code, first code, pairing, passkey and recovery codes.
 
-use maud::{Html, html};
 use tessera_api_http::reply::svg_uri;
 use tessera_core::named_enum;
 use tessera_core::policy::catalogue::admin::init_action_name;
-use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::context::AdminContext;
 use crate::components::token::{code_list, format_secret, passkey_errors};
-use crate::components::{
-    Icon, alert, authenticator, field, hidden_input, secret_field, select_field, text, text_field, url_encode,
-};
+use crate::components::{authenticator, secret_field, select_field, text, text_field};
+use crate::prelude::*;
 
 named_enum! {
     /// In display order. The name is that of the token type, or `stock` for assigning an existing token.

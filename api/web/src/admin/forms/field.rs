@@ -1,10 +1,9 @@
 //! The rows of a form's table, and their controls.
 
-use maud::{Html, html};
 use tessera_core::configuration::fields::FieldType;
-use tessera_texts::{Language, msg};
 
-use crate::components::{Icon, checkbox, hidden_input};
+use crate::components::checkbox;
+use crate::prelude::*;
 
 /// The action that shows the form again with another row in its [`Control::List`].
 pub(crate) const ADD_ROW: &str = "add-row";

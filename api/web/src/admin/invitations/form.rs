@@ -1,19 +1,15 @@
 //! Renders the form that starts an invitation job.
 
-use maud::{Html, html};
 use tessera_core::decide::rollout::invitations::{EMAILS_PER_MINUTE_MAX, REMINDERS_MAX, VALID_DAYS_MAX};
 use tessera_core::decide::rollout::method_check::MethodProblem;
 use tessera_core::decide::rollout::user_list::{UserFilter, UserStatusPage};
 use tessera_core::decide::user_status::UserStatus;
-use tessera_core::decision::Refusal;
-use tessera_core::record::{InvitationOptionsV1, TokenType};
-use tessera_core::user::RealmName;
-use tessera_texts::{Language, msg, say};
+use tessera_core::record::InvitationOptionsV1;
 
 use super::view::{method_name, parent_links};
 use crate::admin::context::AdminContext;
 use crate::admin::user_list::{filter_query, group_input, group_suggestions, list_url, resolver_warnings};
-use crate::components::{Note, Tone, button, field, hidden_input, problem_text};
+use crate::prelude::*;
 
 pub(super) const OFFERED_TYPES: [TokenType; 5] =
     [TokenType::Totp, TokenType::Fido2, TokenType::Push, TokenType::Qr, TokenType::Hmac];

@@ -1,26 +1,20 @@
 //! Handles the pages that start, list and show invitation jobs.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::{invitations, user_status};
 use tessera_core::decide::rollout::invitations::{JobChange, ListInvitationJobs, ShowInvitationJob};
 use tessera_core::decide::rollout::method_check::CheckMethod;
 use tessera_core::decide::rollout::user_list::{ListUserStatus, UserFilter, UserRow};
 use tessera_core::decide::user_status::UserStatus;
-use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::admin::init_action_name;
-use tessera_core::record::{Channel, TokenType};
-use tessera_core::user::RealmName;
-use tessera_texts::{msg, text};
+use tessera_core::record::Channel;
 
 use super::form::{InvitationForm, Method, OFFERED_TYPES};
 use super::view::{JobPage, job_list, job_url};
 use crate::admin::context::AdminContext;
 use crate::admin::user_list::LISTING_TIMEOUT;
-use crate::components::{extract_refusal, problem_text};
+use crate::components::extract_refusal;
 use crate::layout::Section;
+use crate::prelude::*;
 
 fn may_invite(ctx: &AdminContext, realm: &RealmName, token_type: TokenType) -> bool {
     let right = format!("admin/{}", init_action_name(token_type.name()));

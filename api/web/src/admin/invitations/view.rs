@@ -2,19 +2,18 @@
 
 use std::sync::Arc;
 
-use maud::{Html, html};
 use tessera_core::decide::rollout::invitations::JobDetails;
 use tessera_core::decide::rollout::user_list::UserFilter;
 use tessera_core::decide::user_status::UserStatus;
-use tessera_core::record::{InvitationFailure, InvitationJobV1, JobPhase, TokenType};
-use tessera_texts::{Language, msg, say};
+use tessera_core::record::{InvitationFailure, InvitationJobV1, JobPhase};
 
 use crate::admin::context::AdminContext;
 use crate::admin::tokens::row::user_url;
 use crate::admin::user_list::list_url;
+use crate::components::empty_state;
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Note, StatusStyle, Tone, breadcrumbs, button, empty_state};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const LISTED_FAILURES_MAX: usize = 100;
 

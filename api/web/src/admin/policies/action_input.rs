@@ -1,14 +1,13 @@
 //! The actions in the editor, and the input for the value of each.
 
-use maud::{Html, html};
 use tessera_core::policy::action_syntax::{ActionMap, RawValue};
 use tessera_core::policy::catalogue::{self, AllowedValues, Definition, definitions};
 use tessera_core::policy::combination::has_effect;
 use tessera_core::policy::value::ValueType;
 use tessera_core::policy::{Policy, Scope};
-use tessera_texts::{Language, msg};
 
 use super::draft::actions_of;
+use crate::prelude::*;
 
 /// Longer values get a multi-line input.
 const MAX_INLINE_LEN: usize = 60;

@@ -1,6 +1,6 @@
 //! Sentence templates for policy actions. Actions without a template are shown by name.
 
-use tessera_texts::{Label, Language, msg, say};
+use crate::prelude::*;
 
 /// The accepted spellings of one action value, and the label shown for it.
 type ValueLabel = (&'static [&'static str], Label);

@@ -2,9 +2,9 @@
 
 use tessera_core::policy::condition::user_list::with_group_names;
 use tessera_core::policy::{Policy, PolicyFields};
-use tessera_texts::{Language, msg, say};
 
 use crate::components::role::holder_label;
+use crate::prelude::*;
 
 /// The sentence fragments displayed around the condition inputs. `None` means that the scope ignores the condition.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,5 @@
 //! Renders the effect of an unsaved policy, and why each candidate policy does or does not apply.
 
-use maud::{Html, html};
 use tessera_api_ops::login_outcome::describe;
 use tessera_core::decide::directory::user::UserResolution;
 use tessera_core::decide::login::dry_run::Outcome;
@@ -10,12 +9,11 @@ use tessera_core::decide::system::policy::{
 use tessera_core::policy::PolicyFields;
 use tessera_core::policy::form::value;
 use tessera_core::policy::query::{Applicability, Column};
-use tessera_texts::{Label, Language, msg, say};
 
 use super::action_labels::{action_sentence, grant_phrase};
 use super::condition_labels::is_wildcard;
 use super::draft::{Draft, actions_of};
-use crate::components::{Icon, StatusStyle, Tone};
+use crate::prelude::*;
 
 pub(crate) struct DryRun<'a> {
     pub(crate) draft: &'a Draft,

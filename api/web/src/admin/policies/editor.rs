@@ -1,13 +1,11 @@
 //! Renders the policy editor: a guided form, a dry run and raw text fields. Editing a raw field overrides the form.
 
-use maud::{Html, html};
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::policy::{LostRights, PolicyField, PolicyPreview};
 use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
 use tessera_core::policy::{PolicyFields, Scope};
-use tessera_texts::{Label, Language, msg, say};
 
 use super::action_input::{Action, actions, available_actions, value_input};
 use super::action_labels::{Sentence, action_sentence};
@@ -20,10 +18,8 @@ use super::view::{self, status_badge, title, url};
 use super::{NEW_POLICY_PATH, lost_rights};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::switch_value;
-use crate::components::{
-    GroupPicker, Icon, Note, Tone, alert, button, dropdown, field, hidden_input, impact, select_field, text,
-    url_encode, user_realms,
-};
+use crate::components::{GroupPicker, impact, select_field, text, user_realms};
+use crate::prelude::*;
 
 /// A concurrent change by another administrator.
 #[derive(Clone, Debug, Default)]

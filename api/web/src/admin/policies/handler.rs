@@ -2,19 +2,13 @@
 
 use std::sync::Arc;
 
-use maud::Html;
-use tessera_api_http::call::Call;
 use tessera_api_http::csrf::has_valid_token;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::impact::{preview, unless_refused};
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::doctor::CheckConditions;
 use tessera_core::decide::system::policy::{GetPolicy, PolicyUpdateOutcome, PreviewLostRights, UpdatePolicy};
-use tessera_core::decision::Refusal;
 use tessera_core::policy::Policy;
 use tessera_core::policy::import_export::export;
-use tessera_texts::{msg, say, text};
 
 use super::draft::{Draft, FieldError};
 use super::editor::{EditConflict, Editor, SaveError};
@@ -25,10 +19,11 @@ use super::view::{
 };
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::components::GroupPicker;
 use crate::components::impact::is_unreviewed;
 use crate::components::item_url::item_name;
-use crate::components::{GroupPicker, Tone, problem_text};
 use crate::layout::{Notice, Section};
+use crate::prelude::*;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;

@@ -2,20 +2,13 @@
 
 use std::sync::Arc;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::impact::of_import;
 use tessera_core::decide::system::policy::{
     ImportPolicy, ImportedPolicies, PolicyWriters, PreviewLostRights,
 };
-use tessera_core::decision::Refusal;
 use tessera_core::policy::{Policy, import_export};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::PolicyName;
-use tessera_texts::{Label, Language, msg, say, text};
 
 use super::condition_labels::conditions_summary;
 use super::dry_run::policy_editors_note;
@@ -25,8 +18,9 @@ use super::view::{IMPORT_PATH, POLICIES_PATH, PolicyList, differences, title};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, revision_input};
-use crate::components::{alert, button, dialog_buttons, form_problem, hidden_input, impact};
+use crate::components::{form_problem, impact};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;

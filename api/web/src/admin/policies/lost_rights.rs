@@ -1,11 +1,9 @@
 //! Warns administrators when a policy change would remove some of their own permissions.
 
-use maud::{Html, html};
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::policy::Scope;
-use tessera_texts::{Language, msg, say};
 
-use crate::components::{Icon, hidden_input};
+use crate::prelude::*;
 
 const LISTED_ACTIONS_MAX: usize = 5;
 /// The form field that records which lost permissions the administrator has already been warned about.

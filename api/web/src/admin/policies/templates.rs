@@ -1,14 +1,12 @@
 //! Templates for new policies. Each one opens a prefilled editor.
 
-use maud::{Html, html};
 use tessera_core::policy::catalogue::definitions;
 use tessera_core::policy::{Policy, Scope};
-use tessera_texts::{Label, Language, msg};
 
 use super::NEW_POLICY_PATH;
 use super::action_labels::action_sentence;
 use super::draft::actions_of;
-use crate::components::url_encode;
+use crate::prelude::*;
 
 /// Scope, actions, and optionally a policy name with a title. Without those, the actions provide
 /// the name and title.

@@ -2,13 +2,11 @@
 
 use std::sync::Arc;
 
-use maud::{Html, html};
 use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::policy::form::Entry;
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::{Policy, PolicyFields};
-use tessera_texts::{Label, Language, msg, say};
 
 use super::action_labels::{action_sentence, capitalize, permission_label};
 use super::condition_labels::{conditions_summary, is_admin_scope};
@@ -18,9 +16,10 @@ use super::{NEW_POLICY_PATH, templates};
 use crate::admin::context::AdminContext;
 use crate::admin::forms::switch_value;
 use crate::admin::tokens::view::search;
+use crate::components::impact;
 use crate::components::item_url::item_url;
 use crate::components::role::role_label;
-use crate::components::{Icon, Note, StatusStyle, Tone, cancel_button, hidden_input, impact};
+use crate::prelude::*;
 
 pub(crate) const POLICIES_PATH: &str = "/manage/policies";
 pub(super) const IMPORT_PATH: &str = "/manage/policies/import";

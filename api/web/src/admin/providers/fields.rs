@@ -5,9 +5,8 @@
 use tessera_core::configuration::fields::{Field, FieldType, Role, provider};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
-use tessera_texts::{Language, msg};
 
-use crate::components::Icon;
+use crate::prelude::*;
 
 pub(crate) const fn channel_label(channel: Channel, language: Language) -> &'static str {
     match channel {

@@ -2,20 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Html, html};
 use tessera_core::configuration::fields::{self, FieldType};
 use tessera_core::decide::system::provider::ProviderUsage;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 use tessera_core::secret::url_password::SECRET_MASK;
-use tessera_texts::{Language, msg, say};
 
 use super::fields::{channel_label, class_label, classes, fields_of, recipient};
 use super::view::url;
 use crate::admin::context::AdminContext;
 use crate::admin::forms::{Control, Editor, Field, Group};
-use crate::components::{Note, StatusStyle, Tone, breadcrumbs, button, dialog_buttons, field, url_encode};
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// The displayed value of a setting. Never contains a password.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,19 +1,17 @@
 //! Converts provider settings between JSON and form fields.
 
 use serde_json::{Map, Value, json};
-use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::configuration::fields::is_set;
 use tessera_core::configuration::fields::provider::{OAUTH_CLIENT_SECRET, OAUTH_URL, key_of};
 use tessera_core::configuration::fields::transport::{Encryption, tls_switch};
 use tessera_core::configuration::fields::{Field, FieldType, Presence, Role};
-use tessera_core::decision::Refusal;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::url_password::{SECRET_MASK, with_masked_password};
-use tessera_texts::text;
 
 use super::fields::{ENCRYPTION, fields_of};
 use super::form::{self, FormValues};
 use crate::admin::forms::switch_value;
+use crate::prelude::*;
 
 pub(crate) fn default_config(kind: ProviderClass) -> Value {
     match kind {

@@ -3,20 +3,13 @@
 use std::ops::ControlFlow;
 
 use serde_json::Value;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::provider::{
     DelProvider, ListProviders, ListedProvider, ProviderParams, SetDefaultProvider, SetProvider,
     TestProvider, TestProviderDraft, config_warnings,
 };
-use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::ProviderTest;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::{Channel, Key};
-use tessera_core::secret::SecretText;
-use tessera_texts::{Language, msg, text};
 
 use super::fields::classes;
 use super::form::{FormValues, Provider, TestResult};
@@ -27,6 +20,7 @@ use crate::admin::flash::Flash;
 use crate::admin::forms::{Editor, page_with_confirmation};
 use crate::components::item_url::item_name;
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// Default provider timeout in seconds.
 const DEFAULT_TIMEOUT: &str = "5";

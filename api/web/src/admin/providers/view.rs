@@ -1,16 +1,14 @@
 //! Renders the message providers in failover order.
 
-use maud::{Html, html};
 use serde_json::Value;
 use tessera_core::decide::system::provider::ListedProvider;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
-use tessera_texts::{Language, msg, say};
 
 use super::fields::{channel_label, class_label, fields_of, icon, purpose};
 use crate::admin::context::AdminContext;
 use crate::components::item_url::item_url;
-use crate::components::{Icon, StatusStyle, button};
+use crate::prelude::*;
 
 pub(crate) fn url(channel: Channel, name: &str) -> String {
     item_url(&format!("/manage/messages/{}", channel.name()), name)

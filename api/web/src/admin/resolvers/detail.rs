@@ -1,18 +1,11 @@
 //! `/manage/stores/new` and `/manage/stores/{name}`: the pages around a resolver's form, and their dialogs.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::strict::Checked;
 use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, MigrateResolver, ResolverView, TestResolver,
 };
 use tessera_core::decide::users::resolver_overview::GetResolverOverview;
-use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::ResolverTest;
-use tessera_core::user::RealmName;
-use tessera_texts::{Label, Language, msg, say};
 
 use super::edit::EditPage;
 use super::realm_assignment::FormOutcome;
@@ -25,10 +18,9 @@ use super::{fields, replacement, user_import};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
-use crate::components::{
-    Icon, Tone, breadcrumbs, button, cancel_button, dialog_buttons, extract_refusal, select_field, url_encode,
-};
+use crate::components::{extract_refusal, select_field};
 use crate::layout::{Notice, Section};
+use crate::prelude::*;
 
 /// `ANY /manage/stores/new`.
 pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {

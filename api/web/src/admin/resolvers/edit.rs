@@ -2,18 +2,11 @@
 
 use std::sync::Arc;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::Reply;
 use tessera_core::configuration::fields::{Field as Spec, FieldType, Presence, Role, by_role};
 use tessera_core::decide::impact::DraftChange;
 use tessera_core::decide::users::resolver::{ResolverView, SetResolver, TestResolverDraft};
-use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
 use tessera_core::user::UserEntry;
-use tessera_texts::{Language, msg};
 
 use super::fields::{self, FieldValues, fields_of};
 use super::realm_assignment::{self, FormOutcome, NameAndRealm};
@@ -23,6 +16,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::forms::{Control, Editor, Field, Group};
 use crate::components::extract_refusal;
+use crate::prelude::*;
 
 pub(super) struct EditPage {
     kind: ResolverType,

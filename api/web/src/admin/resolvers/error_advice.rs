@@ -1,7 +1,8 @@
 //! Titles and troubleshooting advice for resolver errors.
 
 use tessera_core::resolver::failure::FailureCause;
-use tessera_texts::{Label, Language, msg, say};
+
+use crate::prelude::*;
 
 pub(super) const fn title(language: Language, cause: &FailureCause) -> &'static str {
     let text = match cause {

@@ -2,15 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::configuration::fields::{Field, FieldType, resolver, resolver_type};
 use tessera_core::decide::users::resolver::ResolverView;
 use tessera_core::decide::users::resolver_overview::ResolverOverview;
-use tessera_core::decision::Refusal;
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver::resolver_name;
 
 use super::view::ResolverType;
+use crate::prelude::*;
 
 /// Field values, keyed by LinOTP parameter name.
 pub(crate) type FieldValues = BTreeMap<String, String>;

@@ -1,14 +1,8 @@
 //! `/manage/stores`: lists resolvers and realms, and creates realms.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid_param};
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::ResolverSpec;
-use tessera_texts::{Language, msg, text};
 
 use super::fields::{self, other_resolvers};
 use super::realm_assignment::{new_realm_name, set_realm};
@@ -17,10 +11,9 @@ use super::view::{
 };
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::{
-    Icon, Note, Tone, button, cancel_button, checkbox, extract_refusal, field, problem_text, text,
-};
+use crate::components::{checkbox, extract_refusal, text};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let problem = match call.params.text("action") {

@@ -1,21 +1,15 @@
 //! What the resolver form and the user import share: the name and realm of a new resolver.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::users::realm::{GetRealms, RealmView, SetRealm};
 use tessera_core::decide::users::resolver::{GetResolver, GetResolvers};
-use tessera_core::decision::Refusal;
-use tessera_core::user::{RealmName, ResolverSpec};
-use tessera_texts::{Language, msg, say, text};
+use tessera_core::user::ResolverSpec;
 
 use super::test_result::TestResult;
 use super::view::{ResolverType, resolver_url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::{alert, button, dropdown, extract_refusal, field, text, text_field};
+use crate::components::{extract_refusal, text, text_field};
+use crate::prelude::*;
 
 /// Suggested name for the first realm.
 const SUGGESTED_FIRST_REALM: &str = "users";

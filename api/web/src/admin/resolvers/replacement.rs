@@ -1,15 +1,10 @@
 //! Previews and replaces a resolver.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::users::resolver::{ReplaceResolver, ResolverReplacement};
-use tessera_texts::{Language, msg, say};
 
 use super::view::resolver_url;
 use crate::admin::context::AdminContext;
-use crate::components::{button, dialog_buttons, hidden_input};
+use crate::prelude::*;
 
 /// The number of names in one list. `tessera resolver replace --json` has all.
 const NAMES_MAX: usize = 500;

@@ -1,13 +1,11 @@
 //! Renders the result of a resolver test.
 
-use maud::{Html, html};
-use tessera_core::decision::Refusal;
 use tessera_core::resolver::failure::ResolverFailure;
-use tessera_texts::{Language, msg, say};
 
 use super::view::{ResolverType, user_count};
 use super::{error_advice, fields};
-use crate::components::{Note, Tone, table_head};
+use crate::components::table_head;
+use crate::prelude::*;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SampleUser {

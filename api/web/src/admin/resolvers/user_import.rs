@@ -2,20 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::table_params::table_options;
 use tessera_core::decide::users::resolver::ImportUsers;
-use tessera_core::decision::Refusal;
 use tessera_core::import::managed_users::{ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse};
 use tessera_core::import::table::TableOptions;
 use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password};
-use tessera_texts::{Language, msg, say, text};
 
 use super::realm_assignment::{self, FormOutcome, NameAndRealm};
 use super::test_result::{SampleUser, render_failure, table};
@@ -23,7 +17,8 @@ use super::view::{ResolverType, form_url, user_count};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::token_import::problems::{file_error, table_fields};
-use crate::components::{checkbox, extract_refusal, field, hidden_input, select_field};
+use crate::components::{checkbox, extract_refusal, select_field};
+use crate::prelude::*;
 
 const SAMPLE_SIZE: usize = 5;
 const PASSWD_FIELDS: usize = 7;

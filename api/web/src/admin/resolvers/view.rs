@@ -1,14 +1,11 @@
 //! Renders the lists of resolvers and realms.
 
-use maud::{Html, html};
 use tessera_core::named_enum;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
-use tessera_core::user::RealmName;
-use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::{Icon, StatusStyle, breadcrumbs, url_encode};
 use crate::layout::Section;
+use crate::prelude::*;
 
 named_enum! {
     /// In display order. The names are used in URLs, and are those of `core` where it has the type.

@@ -1,23 +1,18 @@
 //! `/manage/settings`: displays and saves cluster-wide settings.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::system::settings::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
 use tessera_core::decide::system::submission::Submission;
-use tessera_core::decision::Refusal;
 use tessera_core::record::Key;
 use tessera_core::settings::masking::{Syntax, secrets};
 use tessera_core::settings::{Group, Input, Spec, check, find, form, stored_key, stored_value};
-use tessera_texts::msg;
 
 use super::undo::{SavedChange, UndoRecord};
 use super::view::{Problems, Row, SettingsPage, Tab};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::session_csrf;
 use crate::admin::forms::Editor;
-use crate::components::{Tone, problem_text, url_encode};
 use crate::layout::{Notice, Section};
+use crate::prelude::*;
 
 const PAGE: &str = Tab::Settings.url();
 

@@ -4,18 +4,15 @@
 //! "Undo" button changes settings.
 
 use data_encoding::BASE64URL_NOPAD;
-use maud::{Html, html};
 use percent_encoding::percent_decode_str;
-use tessera_api_http::call::Call;
 use tessera_core::configuration::Configuration;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
 use tessera_core::settings::organizations::organization_resolver;
 use tessera_core::settings::{check, form, stored_key};
-use tessera_texts::{Language, msg, say};
 
 use super::view::Tab;
 use crate::admin::context::AdminContext;
-use crate::components::{hidden_input, url_encode};
+use crate::prelude::*;
 
 const UNDO_WINDOW_SECONDS: u64 = 60;
 /// If the encoded changes are longer than this, the URL carries only their keys.

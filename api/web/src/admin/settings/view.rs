@@ -2,19 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Html, html};
 use tessera_core::decide::system::doctor::settings::{public_url_path, unreadable};
 use tessera_core::decide::system::settings::StoredSetting;
-use tessera_core::decision::Refusal;
 use tessera_core::settings::{
     Group, Input, Spec, ValueType, find, form, has_path, nearest_key, needs_plaintext,
 };
 use tessera_core::time::time_zone::Zone;
-use tessera_texts::{Label, Language, msg, say};
 
 use crate::admin::forms::{Control, Editor, Field};
 use crate::admin::tokens::view::search;
-use crate::components::{Note, Tone, url_encode};
+use crate::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tab {

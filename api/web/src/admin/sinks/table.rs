@@ -2,11 +2,10 @@
 
 use tessera_core::decide::system::sinks::{DEFAULT_BATCH_SIZE, SinkStatus};
 use tessera_core::record::{SinkSecret, SinkV1};
-use tessera_core::user::RealmName;
-use tessera_texts::{Language, msg};
 
 use crate::admin::forms::Control::{Checkbox, Choice, Lines, Number, Secret, SecretLines, Text};
 use crate::admin::forms::{Field, Group};
+use crate::prelude::*;
 
 pub(super) fn table(language: Language, stored: Option<&SinkStatus>) -> Vec<Group<'static>> {
     let (say, sink) = (|text| language.say(text), stored.map(|stored| &*stored.sink));

@@ -3,26 +3,19 @@
 //! The server does not keep the file after the preview, so the page's JavaScript uploads it again for the import.
 
 use data_encoding::HEXLOWER;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::token_import::{self, ImportOptions, ParsedFile, Summary};
 use tessera_core::decide::rejected_request::RejectedRequest;
-use tessera_core::decision::Refusal;
 use tessera_core::import::ImportProblem;
 use tessera_core::import::detect::{detect_format, unsupported_export};
 use tessera_core::import::format::Format;
-use tessera_core::secret::SecretText;
-use tessera_core::user::RealmName;
 use tessera_node::{ImportJobError, Node};
-use tessera_texts::{msg, say, text};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::problems::file_error;
 use super::view::{ImportResult, Preview, Upload, realms, to_u64};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
+use crate::prelude::*;
 
 const PAGE: &str = "/manage/tokens/import";
 /// Maximum number of skipped lines listed on the result page.

@@ -1,11 +1,10 @@
 //! Renders the parts of a token file that are invalid, ignored or ambiguous.
 
-use maud::{Html, html};
 use tessera_core::import::notes::{ImportNotes, ImportWarning};
 use tessera_core::import::{ImportError, ImportProblem};
-use tessera_texts::{Language, msg, say};
 
-use crate::components::{field, select_field, text_field};
+use crate::components::{select_field, text_field};
+use crate::prelude::*;
 
 const MAX_LISTED_ERRORS: usize = 50;
 

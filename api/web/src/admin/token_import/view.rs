@@ -1,22 +1,17 @@
 //! Renders the token import form, preview and result.
 
-use maud::{Html, html};
-use tessera_api_http::params::Params;
 use tessera_api_ops::token_import::preview::PreviewRow;
 use tessera_core::import::ImportProblem;
 use tessera_core::import::format::Format;
 use tessera_core::import::notes::ImportNotes;
 use tessera_core::record::TokenInfo;
 use tessera_core::token::device::is_app;
-use tessera_texts::{Label, Language, msg, say};
 
 use super::problems::{line_errors, notes, table_fields};
 use crate::admin::context::AdminContext;
 use crate::components::token::TokenTypeLabel;
-use crate::components::{
-    Icon, Note, Tone, alert, button, cancel_button, dropdown, field, hidden_input, secret_field,
-    select_field, text, text_field,
-};
+use crate::components::{secret_field, select_field, text, text_field};
+use crate::prelude::*;
 
 /// File formats, keyed by request parameter value.
 const FORMATS: [(&str, Label); 13] = [

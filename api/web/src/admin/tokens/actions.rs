@@ -1,16 +1,13 @@
 //! Actions on a single token.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::lifecycle::{Assign, AssignUnowned, Remove, Reset, SetActive, Unassign};
 use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::test_otp::{OtpTestResult, TestOtp};
-use tessera_core::decision::Refusal;
-use tessera_core::secret::SecretText;
-use tessera_texts::{msg, text};
+
+use crate::prelude::*;
 
 /// Runs an action that needs no further input.
 pub(crate) async fn apply(call: &Call, action: &str, serial: &str) -> Result<(), Failure> {

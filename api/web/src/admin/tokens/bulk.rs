@@ -3,28 +3,24 @@
 use std::sync::Arc;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::tokens::consequences::{Consequences, FindConsequences};
-use tessera_core::decision::Refusal;
 use tessera_core::named_enum;
 use tessera_core::state::StateRead as _;
 use tessera_core::user::Serial;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
-use tessera_texts::{Text, msg, say, text};
+use tessera_texts::Text;
 use tracing::Instrument as _;
 
 use super::search::Search;
 use super::{actions, shown_owners};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::components::refusal_of;
 use crate::components::token::{last_token_notice, undo_notice};
-use crate::components::{dialog_buttons, field, hidden_input, refusal_of};
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// Number of concurrent changes. The cluster batches them into one log entry.
 const CONCURRENCY: usize = 32;

@@ -1,18 +1,15 @@
 //! Renders a token's status, history, settings and actions.
 
-use maud::{Html, html};
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
-use tessera_texts::{Label, msg, say};
 
 use super::permissions::TokenPermissions;
 use super::row::{self, Owner};
 use crate::admin::context::AdminContext;
 use crate::components::audit_event::{self, RecentEvents};
+use crate::components::select_field;
 use crate::components::token::{TokenTypeLabel, last_token_notice, state_label, token_url, undo_notice};
-use crate::components::{
-    Icon, StatusStyle, Tone, alert, button, dialog_buttons, field, hidden_input, select_field, url_encode,
-};
+use crate::prelude::*;
 
 pub(super) struct TokenDetail<'a> {
     pub(super) ctx: &'a AdminContext,

@@ -5,9 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::submission::REVISION;
@@ -16,15 +13,13 @@ use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty}
 use tessera_core::decide::tokens::set_validity::{SetValidity, VALID_YEARS};
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
-use tessera_core::decision::Refusal;
-use tessera_core::time::UnixMillis;
-use tessera_core::user::{Owner, RealmName};
-use tessera_texts::{Language, Text, msg, text};
+use tessera_core::user::Owner;
+use tessera_texts::Text;
 
 use super::row;
 use crate::admin::forms::{Control, Editor, Field, Group};
-use crate::components::hidden_input;
 use crate::components::timestamp::utc_seconds;
+use crate::prelude::*;
 
 /// Returns the fields, with the main ones first. `realms` are those that the administrator can add.
 fn fields<'a>(language: Language, token: &'a TokenRow, realms: &[&'a RealmName]) -> [Vec<Field<'a>>; 2] {

@@ -1,15 +1,9 @@
 //! `/manage/tokens`: the token list and detail pane.
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
-use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::admins::audit_access::VisibleTokenRows;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decide::users::search::UserSearchHit;
-use tessera_core::decision::Refusal;
-use tessera_core::secret::SecretText;
-use tessera_texts::msg;
 
 use super::detail::TokenDetail;
 use super::permissions::TokenPermissions;
@@ -23,9 +17,10 @@ use crate::admin::flash::Flash;
 use crate::admin::forms::Editor;
 use crate::components::item_url::item_name;
 use crate::components::pager::page_number;
+use crate::components::refusal_of;
 use crate::components::token::token_url;
-use crate::components::{problem_text, refusal_of, url_encode};
 use crate::layout::Section;
+use crate::prelude::*;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     if let Some(action) = call.params.get_owned("action") {

@@ -1,11 +1,7 @@
 //! The page shown after an enrollment link has been created.
 
-use maud::{Html, html};
-use tessera_core::time::UnixMillis;
-use tessera_texts::{msg, say};
-
 use crate::admin::context::AdminContext;
-use crate::components::Icon;
+use crate::prelude::*;
 
 /// Shows where an enrollment link was sent, or the link itself if it was not sent.
 pub(crate) fn link_page(

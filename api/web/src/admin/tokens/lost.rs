@@ -3,11 +3,6 @@
 use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::params::Params;
-use tessera_api_http::reply::Reply;
 use tessera_core::decide::tokens::lost_device::ReportLost;
 use tessera_core::decide::tokens::losttoken::{
     DEFAULT_MAX_LOGINS, DEFAULT_VALID_HOURS, LostToken, Replacement, Submission,
@@ -16,9 +11,6 @@ use tessera_core::decide::tokens::replace_by_link::ReplaceByLink;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::resolver::resolver_name::name_of;
-use tessera_core::secret::SecretText;
-use tessera_core::time::UnixMillis;
-use tessera_texts::{msg, say};
 
 use super::actions::invalid;
 use super::link_page::link_page;
@@ -27,11 +19,9 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::timestamp::format_absolute;
 use crate::components::token::{TokenTypeLabel, state_badge};
-use crate::components::{
-    Icon, Note, Tone, alert, button, copyable_secret, dialog_buttons, dropdown, field, form_problem,
-    hidden_input,
-};
+use crate::components::{copyable_secret, form_problem};
 use crate::layout::Section;
+use crate::prelude::*;
 
 const ACTION: &str = "admin/losttoken";
 

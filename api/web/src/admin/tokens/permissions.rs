@@ -2,14 +2,11 @@
 
 use std::time::Duration;
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
 use tessera_core::decide::rights::IsProtected;
 use tessera_core::decide::tokens::show::TokenRow;
-use tessera_core::user::RealmName;
-use tessera_texts::msg;
 
 use crate::admin::context::AdminContext;
+use crate::prelude::*;
 
 const PROTECTION_TIMEOUT: Duration = Duration::from_secs(2);
 

@@ -4,10 +4,9 @@ use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::record::InfoValue;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::time::validity_date::parse_validity;
-use tessera_core::user::{RealmName, UserEntry};
-use tessera_texts::{Language, msg, say};
+use tessera_core::user::UserEntry;
 
-use crate::components::url_encode;
+use crate::prelude::*;
 
 pub(crate) const OWNER_FIELDS: [&str; 2] = ["givenname", "surname"];
 

@@ -2,19 +2,15 @@
 
 use std::time::Duration;
 
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenPage};
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
-use tessera_core::decision::Refusal;
-use tessera_core::record::TokenType;
-use tessera_core::secret::SecretText;
 use tessera_core::user::Serial;
 
 use super::row;
 use crate::admin::context::AdminContext;
+use crate::prelude::*;
 
 /// How long a live search waits for resolvers. Slower results are loaded afterwards.
 const USER_SEARCH_TIMEOUT: Duration = Duration::from_millis(250);

@@ -2,13 +2,9 @@
 //!
 //! Every form about tokens carries [`input`], and its handler calls [`check`] with the same serials.
 
-use maud::Html;
-use tessera_api_http::call::Call;
-use tessera_core::decision::Refusal;
 use tessera_core::state::StateRead as _;
-use tessera_texts::text;
 
-use crate::components::hidden_input;
+use crate::prelude::*;
 
 const FIELD: &str = "owners";
 

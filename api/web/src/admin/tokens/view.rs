@@ -1,17 +1,16 @@
 //! Renders the token list.
 
-use maud::{Html, html};
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::users::search::UserSearchResult;
-use tessera_texts::{Language, msg, say};
 
 use super::row::{entry_name, owner, user_url};
 use super::search::Search;
 use crate::admin::context::AdminContext;
 use crate::components::pager::Pager;
+use crate::components::search_input;
 use crate::components::token::{TokenTypeLabel, state_badge, state_label, token_url};
-use crate::components::{Icon, button, hidden_input, search_input, url_encode};
+use crate::prelude::*;
 
 pub(super) const ROWS_PER_PAGE: u64 = 15;
 const MAX_LISTED_USERS: usize = 5;

@@ -1,21 +1,16 @@
 //! The part of a user's page about groups and applications.
 
-use maud::{Html, html};
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
 use tessera_api_ops::login_outcome::describe;
 use tessera_core::decide::diagnosis::{Diagnosis, DiagnosisReason};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::dry_run::Outcome;
 use tessera_core::decide::users::user_groups::ShowUserGroups;
-use tessera_core::decision::Refusal;
 use tessera_core::decision::availability::Availability;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::user::ApplicationName;
-use tessera_texts::{Language, msg, say};
 
 use crate::admin::context::AdminContext;
-use crate::components::{StatusStyle, Tone, url_encode};
+use crate::prelude::*;
 
 #[derive(Clone, Debug)]
 enum Lookup<T> {

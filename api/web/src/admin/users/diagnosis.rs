@@ -1,18 +1,15 @@
 //! The banner on a user's page that says whether the user can log in and, if not, why and how to fix it.
 
-use maud::{Html, html};
 use tessera_core::decide::diagnosis::DiagnosisReason;
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::user_status::UserStatus;
-use tessera_core::record::TokenType;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
-use tessera_texts::{msg, say};
 
 use super::view::{LastLogin, UserPage};
 use crate::components::timestamp::format_absolute;
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Note, Tone, button, hidden_input};
+use crate::prelude::*;
 
 impl UserPage<'_> {
     pub(crate) fn banner(&self) -> Html {

@@ -1,9 +1,5 @@
 //! Handles the user page with its login diagnosis.
 
-use maud::Html;
-use tessera_api_http::call::Call;
-use tessera_api_http::error::Failure;
-use tessera_api_http::reply::Reply;
 use tessera_api_ops::user_paging::paginate;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::diagnosis::{Diagnose, DiagnosisReason};
@@ -16,11 +12,9 @@ use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::decide::users::block_user::SetBlocked;
 use tessera_core::decide::users::userlist::UserList;
-use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::SearchTerm;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
-use tessera_core::user::{RealmName, UserEntry};
-use tessera_texts::text;
+use tessera_core::user::UserEntry;
 
 use super::access::Access;
 use super::view::{LastLogin, UserPage};
@@ -32,6 +26,7 @@ use crate::admin::tokens::permissions::TokenPermissions;
 use crate::admin::tokens::row::{full_name, user_url};
 use crate::components::audit_event::{EventKind, RecentEvents};
 use crate::layout::Section;
+use crate::prelude::*;
 
 /// `ANY /manage/users/{realm}/{login}`.
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {

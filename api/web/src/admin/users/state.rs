@@ -2,15 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Html, html};
 use tessera_api_ops::person::{explanation, match_label};
 use tessera_core::decide::person::PersonState;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, name_of};
-use tessera_texts::{msg, say};
 
 use super::view::UserPage;
 use crate::admin::user_list::status_label;
-use crate::components::{StatusStyle, button, dialog_buttons};
+use crate::prelude::*;
 
 impl UserPage<'_> {
     pub(super) fn state(&self) -> Html {

@@ -1,13 +1,11 @@
 //! Renders the user page.
 
-use maud::{Html, html};
 use tessera_core::decide::diagnosis::{Diagnosis, DiagnosisReason};
 use tessera_core::decide::protection::status::ProtectionStatus;
 use tessera_core::decide::system::policy::EffectiveRule;
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
 use tessera_core::import::DEFAULT_DESCRIPTION;
-use tessera_texts::{msg, say};
 
 use super::access::Access;
 use crate::admin::audit::view::user_events_url;
@@ -17,8 +15,8 @@ use crate::admin::tokens::permissions::TokenPermissions;
 use crate::admin::tokens::row::user_url;
 use crate::components::audit_event::{self, RecentEvents};
 use crate::components::token::{TokenTypeLabel, state_badge, token_url, undo_notice};
-use crate::components::{Icon, breadcrumbs, button, dialog_buttons, hidden_input, url_encode};
 use crate::layout::Section;
+use crate::prelude::*;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum LastLogin {

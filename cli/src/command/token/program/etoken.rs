@@ -1,14 +1,9 @@
 //! eToken NG-OTP devices: smart cards that show OTPs. Only their vendor's library can write to them.
 
-use std::path::PathBuf;
-
-use clap::Args;
-use serde_json::json;
-use tessera_client::{Client, InitRequest, Secret, UserRef};
+use tessera_client::{InitRequest, UserRef};
 
 use super::{hex, prompt_for_next_device, random, run, to_alphabet};
-use crate::exit::usage;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 pub(in crate::command::token) const EXAMPLES: &str = "Example:
   tessera token program-etokens --program ./init-etoken --label 'ACME VPN'

@@ -1,14 +1,10 @@
 //! YubiKey programming with Yubico's `ykman`.
 
-use std::path::PathBuf;
-
-use clap::{Args, ValueEnum};
-use serde_json::json;
-use tessera_client::{Client, InitRequest, Secret, TokenSelector, UserRef};
+use clap::ValueEnum;
+use tessera_client::{InitRequest, TokenSelector, UserRef};
 
 use super::{hex, prompt_for_next_device, random, run, to_alphabet};
-use crate::exit::usage;
-use crate::output::{self, Format};
+use crate::command::prelude::*;
 
 pub(in crate::command::token) const EXAMPLES: &str = "Examples:
   tessera token program-yubikeys --slot 2

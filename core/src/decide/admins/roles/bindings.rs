@@ -3,19 +3,12 @@
 //! Bindings are in neither exports nor the configuration history. A role that a file or a rollback brings back therefore
 //! still means the account that it was assigned to. Only assigning the role again changes that.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use super::params::find_resolver;
-use crate::context::{Context, Request};
 use crate::decide::directory::{LoginMatch, UserLookup, match_login, search_users};
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
+use crate::decide::prelude::*;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::record::{BoundAccount, Key, NamedRoleV1, RoleBindingV1, RoleBindingsV1, key};
-use crate::resolver::resolver_name::ADMIN_REALM;
-use crate::user::{ResolverSpec, UserEntry, UserId};
+use crate::record::{BoundAccount, NamedRoleV1, RoleBindingV1, RoleBindingsV1};
 
 /// Beyond this number, the oldest bindings of roles that no longer exist are dropped.
 const BINDINGS_MAX: usize = 5000;

@@ -1,14 +1,9 @@
 //! Finds the roles of a group, which may be listed under a former name or under its value in `memberOf`.
 
-use std::collections::BTreeSet;
-
-use tessera_texts::text;
-
 use super::params::find_resolver;
 use super::store;
-use crate::context::Context;
 use crate::decide::directory::groups::find_existing;
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 use crate::policy::role::Holder;
 use crate::record::GroupV1;
 use crate::user::group::Group;

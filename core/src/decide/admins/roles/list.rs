@@ -1,25 +1,18 @@
 //! Lists role assignments: whether their accounts still exist, and any edits or other policies that make a holder's
 //! permissions differ from the role's.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
 use tessera_proto::ListRoles;
 
 use super::params::find_resolver;
-use crate::context::{Context, Request};
 use crate::decide::directory::users_by_id;
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::matching_policies;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::policy::{Identity, PolicyFields, PolicySet, Scope, Subject};
-use crate::record::{BoundAccount, Key};
-use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::policy::{Identity, PolicyFields, PolicySet, Subject};
+use crate::record::BoundAccount;
 use crate::resolver::roster::MEMBER_OF;
+use crate::user::PolicyName;
 use crate::user::group::Group;
-use crate::user::{PolicyName, RealmName, UserEntry, UserId};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoleEntry {

@@ -1,18 +1,12 @@
 //! The request parameters that select a role and its holder.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use tessera_proto::RoleHolder;
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::directory::{UserLookup, user_by_login};
-use crate::decision::{Refusal, Stop, required};
+use crate::decide::prelude::*;
 use crate::policy::role::{Holder, Role};
 use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
-use crate::user::{RealmName, ResolverSpec, UserEntry};
 
 const NAME_BYTES_MAX: usize = 1024;
 /// The username that selects all users of a resolver.

@@ -1,18 +1,12 @@
 //! Finds the roles of renamed users, which are still listed under the former login.
 
-use std::collections::BTreeSet;
-
-use tessera_texts::text;
-
 use super::params::find_resolver;
 use super::{bindings, groups, store};
-use crate::context::Context;
 use crate::decide::directory::{UserLookup, user_by_id, user_by_login};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder};
 use crate::record::BoundAccount;
-use crate::user::{Owner, UserEntry, UserId};
 
 fn bound_roles<'p>(policies: &'p PolicySet, resolver: &str) -> Vec<(&'p Assignment, &'p UserId)> {
     let roles = policies.roles().into_iter().filter(|(role, _)| role.holder.resolver() == resolver);

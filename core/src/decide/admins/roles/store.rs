@@ -1,19 +1,15 @@
 //! Writes and deletes the policies of roles.
 
-use tessera_texts::text;
-
 use super::bindings;
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::{Grants, local_admins, local_holders, local_identity, needs_policy};
 use crate::decide::stored::settings::mark_modified;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::policy::{Policy, PolicySet, Scope, Subject};
-use crate::record::{BoundAccount, Key, PolicyV1, key};
-use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
-use crate::user::{PolicyName, RealmName};
+use crate::policy::{PolicySet, Subject};
+use crate::record::{BoundAccount, PolicyV1};
+use crate::user::PolicyName;
 
 pub(crate) fn assign(
     cx: &mut Context<'_>,

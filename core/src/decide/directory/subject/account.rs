@@ -1,14 +1,11 @@
 //! How subjects are derived and stored. Applications keep the results, so no derivation may ever change.
 
-use std::sync::Arc;
-
-use crate::context::Context;
-use crate::record::{OidcSubjectV1, SubjectHolder, key};
+use crate::decide::prelude::*;
+use crate::record::{OidcSubjectV1, SubjectHolder};
 use crate::resolver::resolver_name::parse_spec;
 use crate::secret::hmac_sha256;
 use crate::text::base64url;
 use crate::user::user_input::to_nfc;
-use crate::user::{Owner, ResolverSpec, UserEntry, UserId};
 
 /// Only the last part may vary in length.
 fn derive<const N: usize>(purpose: &str, parts: &[&[u8]]) -> [u8; N] {

@@ -1,16 +1,11 @@
 //! Combines the answers of a realm's resolvers for one login name.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use super::{KnownUser, RequestUser, UserResolution};
-use crate::context::Context;
 use crate::decide::directory::absences::was_absent;
 use crate::decide::directory::{LoginMatch, UserLookup, is_deleted, match_login, prefetch_login};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::decision::availability::Outage;
 use crate::user::user_input::{has_single_unicode_form, to_nfc};
-use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
 /// The outages that the search for one user has met.
 #[derive(Default)]

@@ -4,15 +4,12 @@ use data_encoding::BASE64URL_NOPAD;
 use zeroize::Zeroizing;
 
 use super::{Counters, counters_of};
-use crate::context::Context;
 use crate::decide::otp_key::{KeyDigest, OtpKeys};
+use crate::decide::prelude::*;
 use crate::decide::stored::secrets::{cluster_secret, put_cluster_secret};
-use crate::decision::Stop;
-use crate::record::{TokenV1, UsageV1, UsedOtpsV1, key};
+use crate::record::UsedOtpsV1;
 use crate::secret::hmac_sha256;
-use crate::time::UnixMillis;
 use crate::token::{RestoreWindow, skipped_otps};
-use crate::user::{Owner, Serial};
 
 /// The cluster secret that keys the hashes. Rotating the cluster key re-encrypts it, so the hashes stay the same.
 const SECRET_NAME: &str = "used-otps";

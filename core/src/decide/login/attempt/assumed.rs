@@ -3,22 +3,19 @@
 
 use super::TokenChecker;
 use super::state::{Candidate, CheckResult, Interruption};
-use crate::audit::reason::FailureReason;
 use crate::configuration::application::can_carry;
 use crate::configuration::fields::number_format::format_number;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::application::has_pin;
 use crate::decide::messages::compose::{Recipient, address, token_providers};
+use crate::decide::prelude::*;
 use crate::decide::sealed_fields::provider_encryption_context;
 use crate::decide::stored::message_quota::Quota;
-use crate::decision::Stop;
 use crate::message::RecipientProblem;
 use crate::message::phone_number::NumberError;
 use crate::message::provider_class::ProviderClass;
-use crate::record::{ApplicationKind, Channel, EntryPoint, FirstFactor, TokenType, TokenV1};
-use crate::secret::Purpose;
+use crate::record::{ApplicationKind, FirstFactor};
 use crate::token::push::uses_privacyidea_app;
 use crate::token::{Proof, TokenError, fido2};
 use crate::user::ProviderName;

@@ -6,12 +6,9 @@
 //! other PINs.
 
 use super::{Candidate, CheckResult, Interruption, TokenChecker};
-use crate::context::Context;
 use crate::decide::foreign_pin;
 use crate::decide::login::verdict::Verdict;
-use crate::decision::Stop;
-use crate::decision::facts::Question;
-use crate::record::TokenType;
+use crate::decide::prelude::*;
 use crate::token::{Attempt, Verification, pw};
 
 impl TokenChecker<'_> {

@@ -1,9 +1,7 @@
 //! The input to a token check: the credential, the eligible tokens, and the types that issue challenges.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
@@ -14,14 +12,11 @@ use crate::decide::person::account_status::{self, allows_token};
 use crate::decide::person::factor::is_lost;
 use crate::decide::pin::{otp_pin_mode, policy_realms};
 use crate::decide::policy_lookup::{PolicyTarget, value, value_for_entry_point};
+use crate::decide::prelude::*;
 use crate::decide::token_holder::TokenHolder;
-use crate::decision::Stop;
 use crate::policy::catalogue::authentication::CHALLENGE_RESPONSE;
 use crate::policy::value::{OtpPinMode, words};
-use crate::record::{TokenType, TokenV1};
-use crate::secret::SecretText;
 use crate::token::AnsweredChallenge;
-use crate::user::Serial;
 
 static NO_OPTIONS: BTreeMap<String, String> = BTreeMap::new();
 

@@ -1,13 +1,9 @@
 //! Combines the per-token results into a verdict and writes the changes.
 
-use std::sync::Arc;
-
 use super::state::is_unconfirmed_push;
 use super::{Candidate, CheckResult, LoginInput, TokenChecker};
 use crate::audit::CHALLENGE_CREATED;
 use crate::audit::detail::Step;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::challenge::{self, StoredChallenge, TokenToChallenge, origin};
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::directory::user::KnownUser;
@@ -16,17 +12,16 @@ use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::login::{offline, spent_tokens};
 use crate::decide::person::account_status::password_failure;
 use crate::decide::policy_lookup::is_set;
+use crate::decide::prelude::*;
 use crate::decide::stored::message_quota::Quota;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::token_holder::applies_to_token;
 use crate::decide::usage::last_access::record_indirect_use;
 use crate::decide::usage::limits::{UsageLimits, increment};
 use crate::decide::usage::lockout;
-use crate::decision::Stop;
-use crate::policy::Scope;
 use crate::policy::catalogue::authentication::NO_FAILCOUNTER_FORWARDING;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, FirstFactor, TokenType, TokenV1, key};
+use crate::record::FirstFactor;
 use crate::token::fido2::Assertion;
 use crate::token::{ResyncUpdate, apply_resync_update};
 

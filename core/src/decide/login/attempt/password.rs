@@ -5,15 +5,13 @@
 //! pass checks the tokens that would respond to the password alone.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 use super::{CheckResult, Context, TokenChecker};
 use crate::decide::challenge;
 use crate::decide::password::{self, OtpFormat, PasswordResult};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::value::OtpPinMode;
 use crate::token::{LoginModes, forward};
-use crate::user::Serial;
 
 impl TokenChecker<'_> {
     pub(super) fn uses_password(&self) -> bool {

@@ -2,15 +2,13 @@
 
 use super::{Candidate, CheckResult, Interruption, TokenChecker, append_audit_detail};
 use crate::audit::detail::{PUSH_CONFIRMED, Step};
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::challenge::{self, ChallengeReply, ChallengedToken, StoredChallenge};
 use crate::decide::login::polled_push;
 use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::pin::PinOtpSplit;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, resolve_owner};
+use crate::decide::prelude::*;
 use crate::decide::stored::tokens::change_token;
-use crate::decision::Stop;
 use crate::policy::catalogue::authentication::PUSH_ALARM;
 use crate::token::{AnsweredChallenge, DeclineReason, PhoneStatus, Proof, ResponseMode, Verification};
 

@@ -1,15 +1,12 @@
 //! The state of one token during and after its check. See the parent module for the possible results.
 
-use std::sync::Arc;
-
 use crate::decide::challenge::StoredChallenge;
+use crate::decide::prelude::*;
 use crate::decide::usage::limits::UsageLimits;
-use crate::decision::{Defect, Stop};
-use crate::record::{TokenV1, UsageV1};
+use crate::decision::Defect;
 use crate::secret::SealError;
 use crate::token::forward::Target;
 use crate::token::{DeclineReason, NewChallenge, Proof, TokenError, TokenRules};
-use crate::user::Serial;
 
 pub(super) enum CheckResult {
     Valid {

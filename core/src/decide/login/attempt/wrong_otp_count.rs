@@ -4,16 +4,13 @@
 use super::outcome::update_target;
 use super::state::is_unconfirmed_push;
 use super::{Candidate, CheckResult, Context, TokenChecker};
-use crate::audit::reason::FailureReason;
 use crate::decide::challenge;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::password::OtpFormat;
+use crate::decide::prelude::*;
 use crate::decide::usage::lockout;
-use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
-use crate::record::{TokenV1, key};
 use crate::token::{LoginModes, ResponseMode};
-use crate::user::Serial;
 
 /// The maximum length of a word such as "OK", which users enter after confirming a push.
 const ACKNOWLEDGEMENT_CHARS_MAX: usize = 3;

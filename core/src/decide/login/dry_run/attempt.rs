@@ -1,16 +1,11 @@
 //! Sends a dry run's attempts through the login code, one for each token that the user could be holding.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use super::{Acceptance, DryRun, Outcome, Rejection, Report};
 use crate::algo::radius::nas_identifier::NasKey;
-use crate::audit::reason::FailureReason;
-use crate::configuration::Configuration;
 use crate::configuration::application::{LoginClient, is_second_factor};
+use crate::context::Request as _;
 use crate::context::assumption::{Assumption, TokenlessRule};
 use crate::context::view::View;
-use crate::context::{Context, Request as _};
 use crate::decide::directory::user::UserResolution;
 use crate::decide::login::application;
 use crate::decide::login::authorize::LoginUser;
@@ -18,12 +13,10 @@ use crate::decide::login::pipeline::{Extras, Login};
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::{Check, filter_by_type};
 use crate::decide::person::factor::replaced_methods;
-use crate::decision::facts::{Caller, ClientKind, Facts, Question};
-use crate::decision::{Refusal, Stop};
-use crate::record::{FirstFactor, TokenType};
-use crate::state::StateRead;
+use crate::decide::prelude::*;
+use crate::decision::facts::{Caller, ClientKind, Facts};
+use crate::record::FirstFactor;
 use crate::token::forward;
-use crate::user::Serial;
 
 /// Stands in for the user's input, and is compared with nothing.
 const INPUT: &str = "assumed";

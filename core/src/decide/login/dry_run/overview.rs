@@ -1,19 +1,14 @@
 //! Which applications a user can log in to, and which policies narrow an application.
 
-use std::sync::Arc;
-
 use super::{Client, DryRun, Outcome, Report};
-use crate::configuration::Configuration;
 use crate::configuration::application::Application;
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, realms_of};
+use crate::decide::prelude::*;
 use crate::decide::rights::granted_realms;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
 use crate::policy::condition::client::RequestClient;
-use crate::policy::{Policy, Scope};
-use crate::user::{ApplicationName, PolicyName, RealmName};
+use crate::user::{ApplicationName, PolicyName};
 
 /// Returns the outcome at each of the user's applications, in the realms that the calling administrator may see.
 pub(crate) fn visible_applications(

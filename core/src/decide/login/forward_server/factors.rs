@@ -1,7 +1,5 @@
 //! Requires both of an application's factors in a forwarded login, whatever the other server is content with.
 
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::check_request::Check;
@@ -12,11 +10,9 @@ use crate::decide::password::{self, OtpFormat, PasswordResult};
 use crate::decide::person::account_status::record_password_failure;
 use crate::decide::person::factor::is_factor;
 use crate::decide::pin::{PinCheck, PinOtpSplit};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, FirstFactor};
-use crate::secret::SecretText;
-use crate::user::Serial;
+use crate::record::FirstFactor;
 
 /// What Tessera itself has found in the input.
 pub(super) struct Input {

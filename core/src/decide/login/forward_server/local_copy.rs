@@ -2,17 +2,13 @@
 //! one of its OTPs, for example in self-service, or that the token was disabled here. In turn, the copy must not accept
 //! an OTP that the other server has.
 
-use std::sync::Arc;
-
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::person::factor::confirmed_tokens;
+use crate::decide::prelude::*;
 use crate::policy::value::OtpPinMode;
-use crate::record::{IndexKey, Key, TokenType, TokenV1, UsageV1};
 use crate::text::base64url;
 use crate::token::fido2::Assertion;
 use crate::token::{Attempt, Proof, Verification, forward};
-use crate::user::Serial;
 
 /// The number of used HOTP values that are recognized: three times the usual look-ahead window. Each one also matches
 /// a fresh six-digit OTP once in a million logins.

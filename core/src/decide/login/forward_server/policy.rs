@@ -3,12 +3,11 @@
 //! A policy with both `forward_server` and `forward_learn` runs a migration side by side. It outranks the forwarding
 //! that was copied from the old server, which applies that itself. Otherwise each server would keep its own counters.
 
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, subject, value};
+use crate::decide::prelude::*;
 use crate::decision::facts::RemoteServer;
 use crate::decision::upstream_request::ServiceAccount;
-use crate::decision::{Refusal, Stop};
 use crate::policy::PolicySet;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authentication::{
@@ -16,9 +15,8 @@ use crate::policy::catalogue::authentication::{
 };
 use crate::policy::forward_server::{SEAL_CONTEXT, Server, servers, service_account};
 use crate::policy::value::ActionValue;
-use crate::record::Key;
 use crate::secret::url_password::UrlParts;
-use crate::secret::{Purpose, SealError, Sealed, SecretText};
+use crate::secret::{SealError, Sealed};
 use crate::user::PolicyName;
 
 pub(crate) struct Forwarding {

@@ -4,18 +4,15 @@ use serde_json::{Map, Value};
 
 use crate::audit::detail::Step;
 use crate::audit::login_method;
-use crate::audit::reason::FailureReason;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::check_request::Check;
 use crate::decide::login::grant::Evidence;
 use crate::decide::login::verdict::{LoginDetail, LoginStatus, Verdict};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::decision::facts::{ForwardedLogin, RemoteReply};
 use crate::decision::upstream_reply::{is_success, reports_outage};
 use crate::decision::upstream_request::{Endpoint, HttpOptions};
-use crate::secret::SecretText;
 
 /// The options that are never forwarded.
 const WITHHELD: [&str; 6] = [

@@ -3,14 +3,13 @@
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
-use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::challenge::forwarded::{self, LIFETIME_SECONDS};
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::login::check_request::Check;
 use crate::decide::login::verdict::{LoginDetail, Verdict};
-use crate::user::{Serial, TransactionId};
+use crate::decide::prelude::*;
 
 /// Returns an ID of fixed length that no local transaction has. Sub-transactions share it.
 fn local_id(user: &KnownUser, transaction: &str) -> TransactionId {

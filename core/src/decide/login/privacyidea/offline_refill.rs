@@ -6,8 +6,6 @@ use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use crate::audit::reason::FailureReason;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::check_request::Check;
@@ -20,15 +18,14 @@ use crate::decide::login::without_pin::is_usable_by;
 use crate::decide::login::{application, forward_relay};
 use crate::decide::pin::PinOtpSplit;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
+use crate::decide::prelude::*;
 use crate::decide::usage::last_access::record_indirect_use;
 use crate::decision::upstream_request::PluginRequest;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, InfoValue, Pin, TokenType, TokenV1, UsageV1, token_info};
-use crate::secret::{SecretText, constant_time_eq};
+use crate::record::InfoValue;
+use crate::secret::constant_time_eq;
 use crate::token::{Attempt, UpcomingOtps};
-use crate::user::Serial;
 use crate::user::user_input::strip_whitespace;
 
 /// Number of codes that an offline client holds.

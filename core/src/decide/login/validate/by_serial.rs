@@ -2,11 +2,10 @@
 
 use std::ops::ControlFlow::{Break, Continue};
 
-use crate::context::Context;
 use crate::decide::login::application::drop_administrators_tokens;
-use crate::record::{IndexKey, OwnerHead};
+use crate::decide::prelude::*;
+use crate::record::OwnerHead;
 use crate::text::wildcard::matches_pattern;
-use crate::user::{Owner, Serial};
 
 /// Maximum number of tokens to scan for a wildcard serial before rejecting the request. Without a limit, an
 /// unauthenticated request could tie up the node.

@@ -4,16 +4,13 @@
 //! clients, and let a file move a connection from one application to another.
 
 use ipnet::IpNet;
-use tessera_texts::text;
 
 use super::{APPLICATIONS_MAX, conflict};
-use crate::configuration::Configuration;
 use crate::configuration::application::Application;
 use crate::configuration::radius_client::{RadiusClientEntry, format_network};
-use crate::context::Context;
 use crate::decide::login::radius::find_radius_client;
-use crate::decision::{Refusal, Stop};
-use crate::record::{FirstFactor, Key};
+use crate::decide::prelude::*;
+use crate::record::FirstFactor;
 use crate::secret::Keyring;
 
 /// Must run after the escalation guard, because an error can confirm a guessed secret.

@@ -1,20 +1,15 @@
 //! Finds the groups that an application admits, replies to or claims.
 
 use tessera_proto::{GroupChoice, ReplyChoice, SetApplication};
-use tessera_texts::text;
 
 use super::connection::RADIUS_ONLY;
 use super::oidc::OIDC_ONLY;
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::directory::groups;
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 use crate::policy::condition::user_list::split_groups;
 use crate::policy::radius_reply::RadiusReply;
 use crate::record::{ApplicationKind, ApplicationV1, GroupReplyV1, GroupV1};
-use crate::resolver::resolver_name::name_of;
 use crate::text::distinct;
-use crate::user::RealmName;
 
 /// Stands for every user in a reply, and for all groups in `claim_groups`.
 pub const EVERYONE: &str = "*";

@@ -2,15 +2,11 @@
 
 use data_encoding::HEXLOWER;
 use tessera_proto::{AddApplicationKey, NewApplicationKey, RevokeApplicationKey, RevokedApplicationKey};
-use tessera_texts::text;
 
 use super::{conflict, find_application, put};
 use crate::configuration::application::{generate_key, hash_key};
-use crate::context::{Context, Request};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
+use crate::decide::prelude::*;
 use crate::record::{ApplicationKeyV1, ApplicationV1, ConnectionV1};
-use crate::secret::SecretText;
 
 const KEYS_MAX: usize = 2;
 /// A supplied key must be long, because its hash is fast and unsalted.

@@ -3,13 +3,12 @@
 use std::ops::RangeInclusive;
 use tessera_proto::OidcChange;
 
-use tessera_texts::{Label, msg, text};
+use tessera_texts::{Label, msg};
 
 use super::conflict;
 use super::consistency::pending_configuration;
 use crate::configuration::web_url;
-use crate::context::Context;
-use crate::decision::Refusal;
+use crate::decide::prelude::*;
 use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, OidcOptionsV1};
 
 pub(super) const NOT_FOR_OIDC: Label = msg::error_does_not_apply_applications;

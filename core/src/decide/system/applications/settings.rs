@@ -1,23 +1,17 @@
 //! Carries each option of an application from a request to its record, and from there to a file and a reply.
 
 use tessera_proto::{self as proto, GroupChoice, OidcChange, ReplyChoice, SetApplication};
-use tessera_texts::text;
 
 use super::connection::listed_clients;
 use super::groups::{self, EVERYONE};
 use super::{ApplicationEntry, ApplicationWarning, conflict, key_id, with_current_names};
-use crate::configuration::Configuration;
 use crate::configuration::application::{Application, can_carry};
 use crate::configuration::radius_client::format_network;
-use crate::context::Context;
 use crate::decide::login::dry_run::overview::Narrowing;
+use crate::decide::prelude::*;
 use crate::decide::system::radius_clients::known_realm;
-use crate::decision::{Refusal, Stop};
-use crate::record::{ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupV1, TokenType};
-use crate::resolver::resolver_name::ADMIN_REALM;
+use crate::record::{ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupV1};
 use crate::text::distinct;
-use crate::time::UnixMillis;
-use crate::user::RealmName;
 
 const DAY_SECONDS: u64 = 86_400;
 /// A later end would turn the grace period into a permanent exemption.

@@ -1,27 +1,20 @@
 //! Warnings about applications, and how many of their users are enrolled.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
 use super::select;
 use crate::configuration::application::{Application, is_second_factor};
 use crate::configuration::fields::resolver::CHECK_PASSWORDS;
-use crate::context::{Context, Request};
 use crate::decide::directory::groups::{self, GroupList};
+use crate::decide::prelude::*;
 use crate::decide::rights::granted_realms;
 use crate::decide::rollout::application_users::{Enrollment, count_enrolled};
 use crate::decide::system::doctor::issuer;
-use crate::decision::Stop;
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::USERLIST;
-use crate::record::{
-    ApplicationV1, Channel, FirstFactor, GroupV1, Parameter, ResolverKind, ResolverV1, TokenType,
-};
-use crate::resolver::resolver_name::name_of;
+use crate::record::{ApplicationV1, FirstFactor, GroupV1, Parameter, ResolverV1};
 use crate::resolver::roster::Freshness;
 use crate::settings::parse_bool;
-use crate::user::{ApplicationName, ResolverSpec};
+use crate::user::ApplicationName;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApplicationWarning {

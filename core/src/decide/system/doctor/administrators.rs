@@ -1,17 +1,13 @@
 //! Checks which administrators are exempt from needing a token, that Owners have a spare one, and that role holders exist.
 
-use tessera_texts::text;
-
 use super::finding::{AffectedObject, Finding};
-use crate::context::Context;
 use crate::decide::admins::roles::list::{HolderStatus, holder_statuses};
 use crate::decide::admins::token_lockout::{BEFORE, OwnerAccess, is_owner};
 use crate::decide::person::administrator::{exemption, has_token};
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::local_admins;
-use crate::decision::Stop;
 use crate::policy::Subject;
 use crate::policy::role::Holder;
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::text::distinct;
 use crate::text::shell::shell_quote;
 

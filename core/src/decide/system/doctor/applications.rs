@@ -1,23 +1,16 @@
 //! Checks applications and RADIUS clients.
 
-use tessera_texts::text;
-
 use super::finding::{AffectedObject, Finding};
 use super::issuer;
 use super::resolvers::unchecked;
-use crate::configuration::Configuration;
 use crate::configuration::application::Application;
-use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decide::login::autoenroll::parse_types;
-use crate::decision::Stop;
-use crate::policy::Scope;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authentication::PUSH_CONFIRMATION;
 use crate::policy::catalogue::enrollment::{AUTOENROLLMENT, PUSH_APP};
-use crate::record::Channel;
 use crate::resolver::roster::Freshness;
 use crate::text::shell::shell_quote;
-use crate::time::UnixMillis;
 
 pub(super) fn check(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();

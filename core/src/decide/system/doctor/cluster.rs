@@ -1,15 +1,13 @@
 //! Checks cluster members, certificates and backups.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
 use super::audit_log;
 use super::finding::{AffectedObject, Finding};
 use crate::audit::AuditProblem;
+use crate::decide::prelude::*;
 use crate::text::localized::node_list;
 use crate::text::url::Url;
-use crate::time::UnixMillis;
 
 /// A backup older than this is reported. It is the limit of the alert `TesseraBackupTooOld` too.
 const BACKUP_AGE_HOURS_MAX: u64 = 36;

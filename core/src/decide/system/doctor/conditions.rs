@@ -1,26 +1,16 @@
 //! Checks whom policies admit.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::finding::{AffectedObject, Finding};
 use super::resolvers::unchecked;
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::policy::catalogue::access::SystemRight;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::authorization::AUTHORIZE;
 use crate::policy::condition::user_list::with_group_names;
-use crate::policy::{Policy, Scope};
-use crate::record::ResolverKind;
-use crate::resolver::resolver_name::{name_of, spec};
+use crate::resolver::resolver_name::spec;
 use crate::resolver::roster::{Freshness, MEMBER_OF};
 use crate::text::distinct;
 use crate::text::shell::shell_quote;
-use crate::user::{PolicyName, ResolverSpec};
+use crate::user::PolicyName;
 
 /// Returns the findings to show as warnings when policies are edited.
 #[derive(Clone, Debug)]

@@ -2,15 +2,11 @@
 //!
 //! The fixes name nothing, because metrics carry them.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
-use tessera_texts::text;
 
 use super::finding::{AffectedObject, Finding};
-use crate::configuration::Configuration;
+use crate::decide::prelude::*;
 use crate::decide::system::sinks::cursor;
-use crate::state::StateRead;
 
 /// Fewer failures in a row may be a passing problem.
 const FAILURES_MIN: u32 = 3;

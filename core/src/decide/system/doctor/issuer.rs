@@ -1,17 +1,12 @@
 //! Checks that the public URL and the resolvers let Tessera issue ID tokens for an application.
 
-use tessera_texts::text;
-
 use super::finding::Finding;
 use crate::algo::webauthn::origin;
 use crate::configuration::application::Application;
-use crate::context::Context;
 use crate::decide::directory::subject::resolver_problem;
 use crate::decide::policy_lookup::{PolicyTarget, value};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
-use crate::record::TokenType;
-use crate::resolver::resolver_name::name_of;
 use crate::token::fido2::domain_of;
 
 /// The messages do not name the application, because its own page shows them too.

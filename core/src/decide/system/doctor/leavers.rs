@@ -1,12 +1,9 @@
 //! Checks the last run of the leavers job.
 
-use tessera_texts::text;
-
 use super::finding::{AffectedObject, Finding};
+use crate::decide::prelude::*;
 use crate::decide::usage::idle::job_state;
-use crate::resolver::resolver_name::name_of;
 use crate::settings::Settings;
-use crate::state::StateRead;
 
 #[must_use]
 pub fn check_leavers(state: &dyn StateRead, settings: &Settings) -> Vec<Finding> {

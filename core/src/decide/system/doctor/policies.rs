@@ -1,10 +1,10 @@
 //! Checks the active policies. A risk is reported even if it affects only one user, because an attacker needs only one
 //! account without MFA.
 
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
 use super::finding::{AffectedObject, Finding};
-use crate::configuration::Configuration;
+use crate::decide::prelude::*;
 use crate::policy::action_syntax::ActionMap;
 use crate::policy::catalogue::{Action, authentication, enrollment, selfservice};
 use crate::policy::combination::has_effect;
@@ -12,7 +12,6 @@ use crate::policy::condition::Specificity;
 use crate::policy::condition::user::UserCoverage;
 use crate::policy::nondefault_otp_parameters::nondefault_otp_actions;
 use crate::policy::value::{IntOrDuration, words};
-use crate::policy::{Policy, Scope};
 use crate::text::shell::shell_quote;
 
 /// The `autoenrollment` values that select a token type.

@@ -1,19 +1,15 @@
 //! Checks message providers and invitation jobs.
 
-use tessera_texts::text;
-
 use super::finding::{AffectedObject, Finding};
-use crate::configuration::Configuration;
 use crate::configuration::fields::ignored_settings::{IgnoredSetting, ignored_settings};
 use crate::configuration::fields::is_set;
 use crate::configuration::fields::provider::DEFAULT_COUNTRY_CODE;
 use crate::configuration::fields::proxy::{UnusedProxy, unused_proxy};
+use crate::decide::prelude::*;
 use crate::decide::rollout::sending::delayed_jobs;
 use crate::decide::sealed_fields::provider_encryption_context;
 use crate::message::provider_class::ProviderClass;
-use crate::record::Channel;
-use crate::secret::{Keyring, Purpose};
-use crate::state::StateRead;
+use crate::secret::Keyring;
 use crate::text::shell::shell_quote;
 use crate::user::ProviderName;
 

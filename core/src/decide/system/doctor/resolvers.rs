@@ -1,22 +1,15 @@
 //! Checks resolvers, and finds namesakes in them of whom no setting says whether they are one person.
 
-use std::collections::BTreeSet;
-
-use tessera_texts::text;
-
 use super::finding::{AffectedObject, Finding};
-use crate::configuration::Configuration;
-use crate::context::{Context, Request as _};
+use crate::context::Request as _;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named};
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
+use crate::decide::prelude::*;
 use crate::decide::users::resolver_overview::GetResolverOverview;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::record::{IndexKey, Key, Parameter, ResolverKind};
-use crate::resolver::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::record::Parameter;
 use crate::resolver::roster::{Freshness, Roster};
 use crate::settings::organizations::{Organizations, organization_key};
-use crate::user::{Owner, ResolverName, ResolverSpec};
+use crate::user::ResolverName;
 
 /// The values of `UIDTYPE` that select the DN.
 const DN_NAMES: [&str; 4] = ["", "DN", "entryDN", "distinguishedName"];

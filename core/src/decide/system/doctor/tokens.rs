@@ -2,13 +2,12 @@
 
 use std::ops::ControlFlow;
 
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
 use super::finding::{AffectedObject, Finding};
 use crate::decide::person::departure::has_unknown_owner;
 use crate::decide::person::factor::is_unverified;
-use crate::record::{TokenType, TokenV1};
-use crate::state::StateRead;
+use crate::decide::prelude::*;
 
 /// Maximum number of serials listed in a finding.
 const SERIALS_MAX: usize = 20;

@@ -1,18 +1,11 @@
 //! Compare-and-swap policy updates. An update also fails if it would leave no administrator able to edit policies.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::write_access::writers;
 use super::{PolicyWriter, SetPolicy};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::mark_modified;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::import_export::export;
 use crate::policy::masking::masked;
-use crate::policy::{Policy, Scope};
 use crate::user::PolicyName;
 
 /// Updates or deletes a policy, provided that it has not changed since the caller read it.

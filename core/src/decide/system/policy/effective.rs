@@ -1,14 +1,9 @@
 //! A user's effective policy settings: for each action, the value from the most specific matching policy.
 
-use std::collections::BTreeSet;
-
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, identify_user};
 use crate::decide::policy_lookup::{PolicyTarget, subject};
-use crate::decision::Stop;
-use crate::policy::Scope;
+use crate::decide::prelude::*;
 use crate::policy::action_syntax::RawValue;
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::authorization::PRIORITY;
 use crate::policy::masking::action_syntax;
 use crate::policy::query::{Lookup, Precedence};

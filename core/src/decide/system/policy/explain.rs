@@ -1,26 +1,21 @@
 //! `system/explainPolicy`: shows which policies set an action, which of them apply to a hypothetical request, and why
 //! the others do not.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::query::{identity, parse_scope, simulated_subject};
 use super::rename_legacy_actions;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, non_empty};
 use crate::decide::login::dry_run::overview::{logins_to_test, may_see_realm};
 use crate::decide::login::dry_run::{Client, DryRun, Report};
 use crate::decide::policy_lookup::parse_simulated_client;
+use crate::decide::prelude::*;
 use crate::decide::rights::require;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::{SystemRight, WRITE};
+use crate::policy::catalogue::access::WRITE;
 use crate::policy::catalogue::authorization::SETREALM;
 use crate::policy::condition::client::RequestClient;
 use crate::policy::masking::masked;
 use crate::policy::query::{Applicability, Lookup};
 use crate::policy::validate::normalize_policy;
-use crate::policy::{Policy, PolicyChanges, Scope, Subject, import_export};
+use crate::policy::{PolicyChanges, Subject, import_export};
 use crate::user::PolicyName;
 use crate::user::user_input::to_nfc;
 

@@ -1,17 +1,15 @@
 //! Collects all validation errors in a policy, by field. `setPolicy` reports only the first.
 
-use tessera_texts::{Text, text};
+use tessera_texts::Text;
 
 use super::names::resolve_names;
 use super::unknown_names::unknown_names;
 use super::{NAME_BYTES_MAX, has_new_actions, is_valid_name};
-use crate::configuration::Configuration;
-use crate::context::Context;
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
+use crate::policy::ColumnError;
 use crate::policy::condition::time;
 use crate::policy::query::Column;
 use crate::policy::validate::{check_action, normalize_active};
-use crate::policy::{ColumnError, Policy, Scope};
 use crate::record::PolicyV1;
 use crate::user::PolicyName;
 

@@ -1,17 +1,10 @@
 //! Finds the permissions that an administrator would lose through their own policy change.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::{SetPolicy, compile, loses_sign_in};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::Grants;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::authorization::AUTHORIZE;
-use crate::policy::{PolicyChanges, Scope, import_export};
+use crate::policy::{PolicyChanges, import_export};
 
 /// The actions that the caller would lose in at least one realm, by scope. `authorize` stands for signing in.
 pub type LostRights = BTreeMap<Scope, Vec<&'static str>>;

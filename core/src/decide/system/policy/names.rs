@@ -1,13 +1,7 @@
 //! Replaces the names of groups and RADIUS clients in a policy with the conditions that are stored.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::directory::groups::{find_existing, find_in};
-use crate::decision::{Refusal, Stop};
+use crate::decide::prelude::*;
 use crate::policy::condition::client::ClientCondition;
 use crate::policy::condition::split_negation;
 use crate::policy::condition::user_list::{
@@ -15,8 +9,8 @@ use crate::policy::condition::user_list::{
 };
 use crate::record::{GroupV1, PolicyV1};
 use crate::resolver::roster::{Freshness, MEMBER_OF};
+use crate::user::PolicyName;
 use crate::user::group::Group;
-use crate::user::{PolicyName, ResolverSpec};
 
 /// How many of the entries after a group are tried as parts of its name.
 const NAME_COMMAS_MAX: usize = 3;

@@ -1,23 +1,18 @@
 //! Previews a policy before it is saved: its validation errors, its effect on a given user, the number of users it
 //! affects, and who could still edit policies.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use super::explain::{PolicyExplanation, explain_action, find_subject};
 use super::field_errors::{PolicyFieldError, validate_draft};
 use super::query::simulated_subject;
 use super::write_access::{PolicyWriters, writers};
 use super::{SetPolicy, seal};
 use crate::audit::AuditRowV1;
-use crate::configuration::Configuration;
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decide::login::dry_run::Outcome;
 use crate::decide::login::dry_run::overview::logins_to_test;
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::action_syntax::{RawValue, parse_items};
-use crate::policy::catalogue::access::{READ, SystemRight, WRITE};
+use crate::policy::catalogue::access::{READ, WRITE};
 use crate::policy::catalogue::authentication as login;
 use crate::policy::catalogue::authorization::AUTHORIZE;
 use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOASSIGNMENT_WITHOUT_PASSWORD, AUTOENROLLMENT};
@@ -25,12 +20,11 @@ use crate::policy::condition::client::RequestClient;
 use crate::policy::condition::user::UserCoverage;
 use crate::policy::masking::action_syntax;
 use crate::policy::query::Authorization;
-use crate::policy::{Identity, Policy, Scope, Subject};
+use crate::policy::{Identity, Subject};
 use crate::record::PolicyV1;
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::settings::masking::mask;
 use crate::text::distinct;
-use crate::user::{ApplicationName, PolicyName, RealmName};
+use crate::user::{ApplicationName, PolicyName};
 
 /// Evaluates a policy as if it were stored, without saving it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,22 +1,16 @@
 //! Reading policies: `getPolicy`, `policies_flexi`, `checkPolicy`, `getPolicyDef`.
 
 use std::cmp::Ordering;
-use std::sync::Arc;
 
-use tessera_texts::text;
-
-use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, non_empty};
 use crate::decide::policy_lookup::{local_time, parse_simulated_client};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::{Definition, definitions};
 use crate::policy::condition::Specificity;
 use crate::policy::condition::client::RequestClient;
 use crate::policy::masking::masked;
 use crate::policy::query::{Lookup, Precedence};
-use crate::policy::{Identity, Policy, Scope, Subject};
-use crate::record::Key;
+use crate::policy::{Identity, Subject};
 use crate::user::user_input::to_nfc;
 
 /// `system/getPolicy`: returns the policies that match all filters. Empty filters are ignored.

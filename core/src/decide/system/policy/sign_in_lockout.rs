@@ -3,25 +3,18 @@
 //! A change that would end the caller's own session is refused, and so is a prohibition for all local Owners. An allow list
 //! without them only gets a warning, because scripts build one a policy at a time.
 
-use std::sync::Arc;
-
-use tessera_texts::text;
-
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::admins::roles::store::resulting_policies;
 use crate::decide::login::grant::admin_sign_in_holds;
 use crate::decide::person::administrator::find_account;
 use crate::decide::policy_lookup::{PolicyTarget, subject};
+use crate::decide::prelude::*;
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::{Grants, local_admins, local_identity};
 use crate::decision::facts::is_api_key;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::catalogue::authorization::AUTHORIZE;
 use crate::policy::query::Authorization;
 use crate::policy::{PolicySet, Subject};
-use crate::resolver::resolver_name::ADMIN_REALM;
 use crate::user::PolicyName;
 
 pub const SIGN_IN_WARNING: &str = "this change bars you or every local Owner from signing in from your address; \

@@ -1,17 +1,14 @@
 //! Finds the realms and resolvers that policies name and that do not exist.
 
-use tessera_texts::text;
-
-use crate::configuration::Configuration;
-use crate::decision::Refusal;
+use crate::decide::prelude::*;
 use crate::decision::facts::API_KEY_RESOLVER_SPEC;
+use crate::policy::NO_REALM;
 use crate::policy::catalogue::authorization::SETREALM;
 use crate::policy::condition::user::UserCondition;
 use crate::policy::query::Column;
-use crate::policy::{NO_REALM, Policy};
-use crate::resolver::resolver_name::{ADMIN_REALM, name_from_spec};
+use crate::resolver::resolver_name::name_from_spec;
 use crate::text::suggestion::did_you_mean;
-use crate::user::{RealmName, ResolverName};
+use crate::user::ResolverName;
 
 #[derive(PartialEq)]
 enum Unknown {

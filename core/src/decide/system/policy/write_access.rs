@@ -1,12 +1,11 @@
 //! Determines which administrators can edit policies, in order to prevent lockouts.
 
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::rights::grants::local_admins;
-use crate::decision::Stop;
 use crate::decision::facts::{Administrator, is_api_key};
 use crate::policy::catalogue::access::WRITE;
-use crate::policy::{Identity, Scope, Subject};
-use crate::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of};
+use crate::policy::{Identity, Subject};
+use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::user::AdminLogin;
 
 /// The administrators who can edit policies, ignoring time and client conditions.

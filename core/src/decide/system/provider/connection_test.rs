@@ -1,19 +1,12 @@
 //! `system/testProvider`: tests a stored or unsaved provider.
 
-use std::sync::Arc;
-
 use super::{ProviderParams, SetProvider, not_found};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_system_right;
 use crate::decide::sealed_fields::provider_encryption_context;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::decision::facts::{ProviderTest, Question};
+use crate::decision::facts::ProviderTest;
 use crate::message::ProviderRef;
 use crate::message::template::{Content, MailText, MessageBody, SmsText, VoiceCallText};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::Channel;
-use crate::secret::SecretText;
 
 const TEST_OTP: &str = "123456";
 const TEST_TEXT: &str = "Message provider test: <otp>";

@@ -4,12 +4,10 @@
 //! `SMSProviderConfig` or `EmailProviderConfig`.
 
 use super::{DelProvider, ProviderParams, SetProvider, check_class};
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
 use crate::decide::system::ciphertext;
-use crate::decision::{Refusal, Stop};
-use crate::record::{Channel, ProviderV1, SettingValue, key};
-use crate::secret::SecretText;
+use crate::record::{ProviderV1, SettingValue};
 use crate::settings::stored_key;
 use crate::user::{ProviderName, SettingKey};
 

@@ -1,14 +1,10 @@
 //! Settings for the admin UI. Changes are atomic and fail if a value has changed since the form was loaded.
 
-use tessera_texts::text;
-
 use super::{
     Entry, LegacyProviderKey, MANAGED_KEYS, Origin, check_written_names, remove, setting_syntax, writable_key,
 };
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::mark_modified;
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
 use crate::record::SettingValue;
 use crate::settings::Settings;
 use crate::settings::branding::is_branding_key;

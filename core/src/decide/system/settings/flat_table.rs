@@ -1,8 +1,6 @@
 //! The configuration as `system/getConfig` shows it.
 
-use std::collections::BTreeMap;
-
-use crate::configuration::Configuration;
+use crate::decide::prelude::*;
 use crate::decide::system::ciphertext;
 use crate::decide::system::provider::is_legacy_provider;
 use crate::decide::users::resolver::{ResolverField, display_parameter};
@@ -12,7 +10,6 @@ use crate::resolver::resolver_name::type_name;
 use crate::settings::branding::is_branding_key;
 use crate::settings::masking::{Syntax, mask};
 use crate::settings::{find, stored_key};
-use crate::user::ResolverSpec;
 
 /// Returns one entry of the flat configuration. Keys with the prefix `enclinotp.` still return only ciphertext.
 pub(super) fn value(configuration: &Configuration, key: &str) -> Option<String> {

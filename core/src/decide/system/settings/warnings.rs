@@ -1,17 +1,14 @@
 //! Finds the entries that a request stores although they will not work as written.
 
 use super::{LegacyProviderKey, MANAGED_KEYS, writable_key};
-use crate::configuration::Configuration;
-use crate::context::Context;
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions;
-use crate::decision::Refusal;
-use crate::record::{Channel, IndexKey, Key, Record, SessionStage, SessionV1, SettingValue, TokenType, key};
+use crate::record::{SessionStage, SessionV1, SettingValue};
 use crate::settings::branding::is_branding_key;
 use crate::settings::organizations::organization_resolver;
 use crate::settings::user_lookup::first_resolver_realm;
 use crate::settings::{DEFAULT_REALM, check, find, nearest_key, needs_plaintext};
 use crate::text::url::Url;
-use crate::user::RealmName;
 
 const WARNINGS_MAX: usize = 20;
 

@@ -1,11 +1,7 @@
 //! The replicated cursors of event sinks, and the framing that `auto` stands for.
 
-use std::sync::Arc;
-
-use crate::context::{Context, Request};
-use crate::decision::Stop;
-use crate::record::{Key, SinkCursorV1, SinkFailureV1, SinkFraming, SinkV1, key};
-use crate::state::StateRead;
+use crate::decide::prelude::*;
+use crate::record::{SinkCursorV1, SinkFailureV1, SinkFraming, SinkV1};
 use crate::user::SinkName;
 
 const MESSAGE_CHARS_MAX: usize = 500;

@@ -1,22 +1,17 @@
 //! Validates and stores an event sink.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use tessera_proto::SetSink;
-
-use tessera_texts::text;
 
 use super::not_found;
 use crate::audit::event::destination::Destination;
 use crate::audit::event::filter::is_known_pattern;
 use crate::audit::event::webhook::{encode_secret, signing_key};
 use crate::configuration::fields::proxy;
-use crate::context::{Context, Request};
+use crate::decide::prelude::*;
 use crate::decide::rights::require_sink_rights;
-use crate::decision::{ErrorKind, Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1, key};
-use crate::secret::{Purpose, SecretText, constant_time_eq};
+use crate::decision::ErrorKind;
+use crate::record::{SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
+use crate::secret::constant_time_eq;
 use crate::settings::masking::{Syntax, mask, unmask};
 use crate::text::url::Url;
 use crate::user::SinkName;

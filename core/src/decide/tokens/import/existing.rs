@@ -1,20 +1,15 @@
 //! Handles a row whose token already exists.
 
-use std::sync::Arc;
-
 use super::{ImportOutcome, ImportTarget, used_otps};
-use crate::context::{Context, Intent};
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::enrollment::draft::store;
 use crate::decide::enrollment::policies::{EnrollmentScope, random_pin};
+use crate::decide::prelude::*;
 use crate::decide::rights::granted_realms;
-use crate::decision::Stop;
 use crate::import::{Device, ImportProblem, Row};
 use crate::policy::catalogue::admin;
-use crate::record::{Pin, TokenType, TokenV1, key, token_info};
-use crate::secret::{Purpose, constant_time_eq};
+use crate::secret::constant_time_eq;
 use crate::token::{TokenDraft, tan};
-use crate::user::Serial;
 
 /// An import never enables a token, because its seed may be that of a lost device. A new owner does not inherit the PIN.
 pub(super) fn carry_over(stored: &TokenV1, user: Option<&KnownUser>, replacement: &mut TokenV1) {

@@ -1,17 +1,11 @@
 //! Enforces token limits during an import, counting tokens that are not yet in the state.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use crate::context::Context;
 use crate::decide::enrollment::policies::{
     EnrollmentScope, check_owner_token_limits, count_active_tokens, realm_full_error,
 };
 use crate::decide::policy_lookup::value;
-use crate::decision::Stop;
-use crate::policy::Scope;
+use crate::decide::prelude::*;
 use crate::policy::catalogue::enrollment::TOKENCOUNT;
-use crate::record::TokenType;
-use crate::user::{Owner, RealmName, Serial};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AddedTokens {

@@ -1,14 +1,10 @@
 //! Resolves the owners named in an import file.
 
-use std::collections::BTreeMap;
-
-use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, identify_user};
+use crate::decide::prelude::*;
 use crate::decide::rights::{GrantedRealms, user_access_denied};
-use crate::decision::{Refusal, Stop};
 use crate::import::Row;
 use crate::policy::catalogue::admin;
-use crate::user::RealmName;
 
 /// The caller's permissions to import and to assign. Both are required, as if each token were imported and then
 /// assigned.

@@ -7,20 +7,15 @@
 //! Existing tokens and the first of the colliding keys keep the short serial. The remaining keys get a serial with the
 //! full ID.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::has_seed;
 use crate::algo::seed::clean_hex;
 use crate::algo::yubikey::decode_modhex;
-use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::otp_key::OtpKeys;
+use crate::decide::prelude::*;
 use crate::decide::rights::device_routes::{OWNED_TOKENS_MAX, owned_serials};
 use crate::decide::rights::reach::Reach;
-use crate::decision::Stop;
 use crate::import::{Row, SerialCollision};
-use crate::record::{TokenV1, token_info};
-use crate::user::{Owner, Serial};
 
 /// Each owner's serials, including those from earlier rows of the batch.
 #[derive(Default)]

@@ -1,19 +1,14 @@
 //! Invalidates OTPs that, according to the import file, have already been used.
 
-use std::sync::Arc;
-
 use super::{ImportOutcome, RowReport};
 use crate::algo::HashAlgorithm;
 use crate::algo::hotp::Hotp;
 use crate::algo::seed::key_bytes;
 use crate::algo::totp::{step_at, window_around};
-use crate::context::Context;
 use crate::decide::enrollment::key_counters::resulting_counters;
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::import::Row;
 use crate::import::device::LastUse;
-use crate::record::{TokenType, TokenV1, token_info};
-use crate::user::Serial;
 
 /// Raises the token's counter to the one in the file. LinOTP parses this counter but ignores it.
 pub(super) fn advance_counter(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1, row: &Row) {

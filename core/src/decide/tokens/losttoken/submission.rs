@@ -3,14 +3,10 @@
 //! The password is derived from a secret of the form and a salt in the replacement's token info. Neither reveals it alone.
 
 use data_encoding::HEXLOWER;
-use tessera_texts::text;
 
-use crate::context::Context;
-use crate::decision::Refusal;
-use crate::record::{TokenV1, token_info};
+use crate::decide::prelude::*;
 use crate::secret::random::Random;
-use crate::secret::{SecretText, constant_time_eq, hmac_sha256};
-use crate::time::UnixMillis;
+use crate::secret::{constant_time_eq, hmac_sha256};
 
 /// Token info key for the time of issue, the salt and a digest that recognizes the form (a Tessera extension).
 pub(super) const RECEIPT_KEY: &str = "issued_by_form";

@@ -1,15 +1,9 @@
 //! Completes the ownership records of tokens whose owner was given only by ID, as in an import.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::store;
-use crate::context::{Context, Request};
 use crate::decide::directory::users_by_id;
-use crate::decision::Stop;
-use crate::decision::availability::Availability;
-use crate::record::{IndexKey, Key, TokenTrustV1, key};
-use crate::state::StateRead;
-use crate::user::{Owner, ResolverSpec, Serial, UserId};
+use crate::decide::prelude::*;
+use crate::record::TokenTrustV1;
 
 /// Returns the tokens whose owner's login has yet to be looked up.
 #[must_use]

@@ -1,17 +1,14 @@
 //! Ends user sessions, and cancels the enrollment links and enrollments that were created in those sessions.
 
-use std::collections::BTreeSet;
-
 use tessera_proto::EndedSessions;
 
-use crate::context::Context;
 use crate::decide::admins::stored_session::sign_out;
 use crate::decide::enrollment::pending::{EnrollmentOrigin, is_pending};
+use crate::decide::prelude::*;
 use crate::decide::stored::sessions::{get_unexpired, keys_for_sign_out, list, list_by_owner, proof, update};
 use crate::decide::stored::tokens::remove_token;
-use crate::record::{IndexKey, SessionStage, TokenV1};
+use crate::record::SessionStage;
 use crate::state::stored_tokens;
-use crate::user::{Owner, Serial};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LinkScope {

@@ -1,26 +1,21 @@
 //! Per-user revocation: `admin/endsessions` and blocking.
 
-use std::collections::BTreeSet;
-
 use tessera_proto::EndedSessions;
 
 use super::sessions::{LinkScope, end_sessions_of_users};
 use super::{clear_cached_logins, user_aliases};
-use crate::context::{Context, Request};
 use crate::decide::directory::known_logins::all_accounts_named;
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserParams, UserResolution, identify_user, queue_key, realms_of,
 };
 use crate::decide::enrollment::pending::{EnrollmentOrigin, discard};
 use crate::decide::person::factor::confirmed_tokens;
+use crate::decide::prelude::*;
 use crate::decide::rights::require_user;
 use crate::decide::stored::sessions;
 use crate::decide::tokens::undo_journal;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::IndexKey;
 use crate::state::serials;
-use crate::user::Owner;
 
 /// `admin/endsessions`: ends all of a user's sessions, including admin sessions. Tokens and helpdesk links keep
 /// working.

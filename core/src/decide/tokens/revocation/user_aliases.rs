@@ -3,14 +3,9 @@
 //! If several resolvers in a realm map a login to the same ID, they refer to the same user. A token may then be stored
 //! under one resolver and a session under another.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use crate::context::Context;
 use crate::decide::admins::stored_session::may_be_administrator;
 use crate::decide::directory::{UserLookup, user_by_id};
-use crate::decision::Stop;
-use crate::record::IndexKey;
-use crate::user::{Owner, ResolverSpec, UserEntry};
+use crate::decide::prelude::*;
 
 /// Maximum number of owner pairs to look up per decision. Above this, equal IDs are assumed to be the same user,
 /// because an unnecessary sign-out is better than a bulk change that times out.

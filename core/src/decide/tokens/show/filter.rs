@@ -1,19 +1,14 @@
 //! Token list filters.
 
-use std::collections::BTreeSet;
-
 use super::Candidate;
 use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
 use crate::audit::search::Pattern;
-use crate::configuration::Configuration;
-use crate::context::Context;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, tokens_of};
+use crate::decide::prelude::*;
 use crate::decide::rights::GrantedRealms;
-use crate::decision::Stop;
-use crate::record::{OwnerHead, RawStr, TokenHead, TokenType};
+use crate::record::{OwnerHead, RawStr, TokenHead};
 use crate::text::wildcard::matches_ignore_case;
 use crate::user::user_input::to_nfc;
-use crate::user::{RealmName, ResolverSpec, Serial};
 
 /// Placeholder login for an owner who no longer exists. Also accepted as an owner filter.
 pub(crate) const NO_USER_INFO: &str = "/:no user info:/";

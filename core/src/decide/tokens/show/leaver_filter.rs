@@ -1,24 +1,15 @@
 //! The filter keywords `/:orphaned:/`, `/:suspended:/` and `/:unused 180d:/`.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use tessera_texts::text;
-
 use super::Candidate;
 use super::owner_names::OwnerIds;
-use crate::context::Context;
 use crate::decide::directory::departed::{Logins, complete_roster};
 use crate::decide::directory::{is_deleted, users_by_id};
 use crate::decide::person::departure;
+use crate::decide::prelude::*;
 use crate::decide::usage::idle::{IdlePeriod, stored_mark};
-use crate::decision::availability::Availability;
-use crate::decision::{Refusal, Stop};
-use crate::record::token_info::{self, FORWARD_SERIAL};
-use crate::record::{DirectoryProblem, Key, TokenHead, TokenType, key};
-use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
+use crate::record::token_info::FORWARD_SERIAL;
+use crate::record::{DirectoryProblem, TokenHead};
 use crate::settings::leavers::parse_period;
-use crate::state::StateRead;
-use crate::user::{ResolverSpec, UserId};
 
 const ORPHANED: &str = "/:orphaned:/";
 const SUSPENDED: &str = "/:suspended:/";

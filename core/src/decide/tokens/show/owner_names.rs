@@ -3,20 +3,13 @@
 //! Only the displayed fields are kept, because a resolver may return a kilobyte per user and a large list has hundreds
 //! of thousands of owners.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-
-use crate::context::Context;
 use crate::decide::directory::user::{search_users, users_by_id};
 use crate::decide::directory::{is_deleted, resolver_ref};
 use crate::decide::person::departure;
-use crate::decision::Stop;
-use crate::decision::availability::{Availability, Outage};
-use crate::decision::facts::{LongList, Question, SerialPage};
-use crate::record::{IndexKey, ResolverKind};
-use crate::resolver::resolver_name::{is_local_admin_resolver, name_of};
+use crate::decide::prelude::*;
+use crate::decision::availability::Outage;
+use crate::decision::facts::{LongList, SerialPage};
 use crate::state::serials;
-use crate::user::{ResolverSpec, Serial, UserEntry, UserId};
 
 /// Maximum number of users per resolver to look up by ID. Above this, all users are listed in one query, which the
 /// server may truncate.

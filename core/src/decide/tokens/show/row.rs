@@ -1,27 +1,22 @@
 //! One row of the token list.
 
-use std::sync::Arc;
-
 use super::filter::NO_USER_INFO;
 use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
-use crate::context::Context;
 use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::person::departure::has_unknown_owner;
+use crate::decide::prelude::*;
 use crate::decide::tokens::state::{TokenState, TokenStates};
 use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
-use crate::decision::Stop;
 use crate::decision::facts::SerialPage;
 use crate::record::token_info::LOST;
-use crate::record::{InfoValue, Key, TokenHead, TokenInfo, TokenType, TokenV1, TypedKey, UsageV1, key};
+use crate::record::{InfoValue, TokenHead, TokenInfo, TypedKey};
 use crate::resolver::resolver_name::resolver_id;
 use crate::state::Slot;
 use crate::text::ascii_json::quoted;
-use crate::time::UnixMillis;
 use crate::time::validity_date::parse_validity;
 use crate::token::ocra2::used_steps;
 use crate::token::skipped_otps;
-use crate::user::{Owner, RealmName, Serial};
 
 /// Placeholder login for an owner who could not be looked up, and who may well exist.
 pub const OWNER_UNAVAILABLE: &str = "/:resolver unavailable:/";

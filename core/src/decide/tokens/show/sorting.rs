@@ -4,18 +4,14 @@
 //! almost every comparison, and only the requested page is fully sorted.
 
 use std::cmp::Ordering;
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Deref, Range};
 
 use super::{Candidate, LazyUsage};
-use crate::configuration::Configuration;
+use crate::decide::prelude::*;
 use crate::decide::tokens::state::TokenState;
 use crate::decide::usage::lockout::effective_fail_count;
-use crate::decision::Refusal;
 use crate::record::{RawStr, TokenHead};
 use crate::resolver::resolver_name::resolver_id;
-use crate::time::UnixMillis;
-use crate::user::ResolverSpec;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SortBy {

@@ -4,15 +4,12 @@
 //! batches from the same version of the state.
 
 use std::ops::ControlFlow;
-use std::sync::Arc;
 
 use super::owner_names::{ID_LOOKUPS_MAX, OwnerIds, OwnerNames};
 use super::row::{TokenRow, rows};
 use super::{ShowTokens, TokenPage};
-use crate::context::{Context, Request};
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::decision::facts::SerialPage;
-use crate::record::ResolverKind;
 
 /// Pages with more rows than this are streamed.
 pub const ROWS_MAX: usize = 1000;

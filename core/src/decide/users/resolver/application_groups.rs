@@ -1,15 +1,12 @@
 //! Updates the groups of applications when a resolver is renamed or replaced.
 
-use std::sync::Arc;
-
-use crate::context::Context;
 use crate::decide::directory::groups;
-use crate::decision::{Refusal, Stop};
-use crate::record::{ApplicationV1, GroupReplyV1, GroupV1, Key, Record};
+use crate::decide::prelude::*;
+use crate::record::{ApplicationV1, GroupReplyV1, GroupV1};
 use crate::resolver::roster::Freshness;
 use crate::user::group::Group;
 use crate::user::id_class::IdClass;
-use crate::user::{ApplicationName, ResolverName, ResolverSpec};
+use crate::user::{ApplicationName, ResolverName};
 
 pub(super) fn rename(cx: &mut Context<'_>, old: &ResolverName, new: &ResolverName) -> Result<(), Stop> {
     replace(cx, old, |_, _, group| Ok(vec![GroupV1 { resolver: new.clone(), ..group.clone() }])).map(drop)

@@ -3,9 +3,6 @@
 //! The key `ldapresolver.LDAPURI.corp` refers to parameter `LDAPURI` of resolver `corp`. Until all parameters are
 //! written, the resolver is stored and listed but finds no users.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use super::is_valid_name;
 use super::parameters::{
     changes_directory, changes_tls, changes_user_ids, destination_parameters, field_type, parse_plain,
@@ -13,12 +10,11 @@ use super::parameters::{
 };
 use crate::configuration::fields::FieldType;
 use crate::configuration::fields::secret_masking::resolver_syntax;
-use crate::context::Context;
 use crate::decide::directory::{resolver_history, subject};
-use crate::decision::{Refusal, Stop};
-use crate::record::{Parameter, ResolverKind, ResolverV1, key};
+use crate::decide::prelude::*;
+use crate::record::{Parameter, ResolverV1};
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, kind_named, spec};
-use crate::secret::{Purpose, constant_time_eq};
+use crate::secret::constant_time_eq;
 use crate::settings::masking::{Syntax, unmask};
 use crate::settings::stored_key;
 use crate::user::ResolverName;

@@ -1,21 +1,13 @@
 //! `admin/testresolver`: tests the connection to a resolver, also before it is saved.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::parameters::plain_text;
 use super::{SetResolver, required};
-use crate::context::{Context, Request};
-use crate::decision::availability::Availability;
-use crate::decision::facts::{LongList, Question, ResolverTest};
-use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{IndexKey, ResolverKind, ResolverV1};
+use crate::decide::prelude::*;
+use crate::decision::facts::{LongList, ResolverTest};
+use crate::record::ResolverV1;
 use crate::resolver::failure::ResolverFailure;
-use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver, spec};
-use crate::user::{ResolverName, UserEntry};
+use crate::resolver::resolver_name::{ResolverRef, spec};
+use crate::user::ResolverName;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TestResolver {

@@ -1,26 +1,19 @@
 //! `tools/import_users`: replaces the users of a managed resolver with those in a file.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::is_valid_name;
 use super::parameters::secret_identity;
-use crate::context::{Context, Request};
 use crate::decide::person::departure;
+use crate::decide::prelude::*;
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::settings::mark_modified;
-use crate::decision::{Refusal, Stop};
 use crate::import::managed_users::{IGNORE_CASE, ManagedUser, USERS, UserDiff, serialize_users};
 use crate::import::normalize::is_formatted_number;
 use crate::policy::catalogue::access;
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Parameter, ResolverKind, ResolverV1, key};
+use crate::record::{Parameter, ResolverV1};
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
-use crate::secret::{Keyring, Purpose, SealError};
+use crate::secret::{Keyring, SealError};
+use crate::user::ResolverName;
 use crate::user::user_input::to_nfc;
-use crate::user::{ResolverName, UserEntry};
 
 /// Replaces the users of a managed resolver, which is created if it does not exist.
 #[derive(Clone, Debug)]

@@ -1,31 +1,26 @@
 //! Updates token owners when a resolver is renamed, changes its user IDs or is replaced.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use std::sync::Arc;
 
 use tessera_proto::UnmatchedUser;
-use tessera_texts::text;
 
 use super::{ResolverView, application_groups};
-use crate::context::{Context, Intent, Move, Request};
+use crate::context::Move;
 use crate::decide::directory::outage::truncation;
 use crate::decide::directory::subject;
 use crate::decide::directory::{resolver_history, resolver_ref, search_resolver};
 use crate::decide::enrollment::pending;
 use crate::decide::person::accounts::has_records;
 use crate::decide::person::{block, departure, required};
+use crate::decide::prelude::*;
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::undo_journal;
 use crate::decision::facts::LongList;
-use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access;
-use crate::policy::catalogue::access::SystemRight;
-use crate::record::{IndexKey, key};
-use crate::resolver::resolver_name::{ResolverRef, is_local_admin_resolver};
+use crate::resolver::resolver_name::ResolverRef;
 use crate::settings::organizations::Organizations;
-use crate::user::{Owner, ResolverName, ResolverSpec, Serial, UserEntry, UserId};
+use crate::user::ResolverName;
 
 /// A moved token takes about this much of the transaction, with its share of the records that follow it.
 const BYTES_PER_TOKEN: usize = 400;

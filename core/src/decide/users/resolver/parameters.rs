@@ -1,7 +1,5 @@
 //! Validates a resolver's parameters against [`crate::configuration::fields::resolver`] and seals the secret ones.
 
-use std::collections::BTreeMap;
-
 use tessera_texts::{Label, msg};
 
 use crate::configuration::fields::FieldType::{
@@ -10,13 +8,13 @@ use crate::configuration::fields::FieldType::{
 use crate::configuration::fields::Presence::{MayBeEmpty, Optional, Required};
 use crate::configuration::fields::resolver::{PROXY_CREDENTIALS, fields, implied_value};
 use crate::configuration::fields::{Field, Role, by_key, by_role};
-use crate::decision::{Refusal, Stop};
-use crate::record::{Parameter, ResolverKind, ResolverV1};
+use crate::decide::prelude::*;
+use crate::record::{Parameter, ResolverV1};
 use crate::resolver::ldap_filter;
 use crate::resolver::resolver_name::mapped_column;
 pub(super) use crate::resolver::resolver_name::plain_text;
 use crate::secret::random::Random;
-use crate::secret::{Keyring, Purpose, Sealed, SecretText, constant_time_eq};
+use crate::secret::{Keyring, Sealed, constant_time_eq};
 use crate::settings::parse_bool;
 use crate::user::ResolverName;
 

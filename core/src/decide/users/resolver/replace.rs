@@ -6,25 +6,21 @@ mod conditions;
 mod differences;
 
 use tessera_proto::{ReplaceResolver, ResolverReplacement, RuleDifference, UnmatchedGroup};
-use tessera_texts::text;
 
 use self::conditions::Translator;
 
 use self::differences::{Comparison, Restriction};
 use super::migrate_tokens::{Case, MoveRequest, MovedUsers, UserIdMap};
-use crate::context::{Context, Intent, Move, Request};
+use crate::context::Move;
 use crate::decide::admins::roles;
 use crate::decide::directory::resolver_history;
+use crate::decide::prelude::*;
 use crate::decide::rights::require_all_rights;
 use crate::decide::stored::settings::mark_modified;
-use crate::decision::{Refusal, Stop};
-use crate::policy::Scope;
 use crate::policy::condition::user_list::format_group;
 use crate::policy::role::{Assignment, Holder};
-use crate::record::{ApplicationV1, BoundAccount, GroupV1, Key, PolicyV1, RealmV1, key};
-use crate::resolver::resolver_name::name_of;
+use crate::record::{ApplicationV1, BoundAccount, GroupV1, PolicyV1, RealmV1};
 use crate::settings::organizations::organization_key;
-use crate::user::ResolverSpec;
 
 /// Explains why the replacement needs to be forced.
 fn objection(done: &ResolverReplacement) -> Option<String> {

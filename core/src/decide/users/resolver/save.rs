@@ -1,10 +1,5 @@
 //! `system/setResolver`: creates, updates and renames resolvers.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use tessera_texts::text;
-
 use super::migrate_tokens::{Case, link_moved, map_user_ids, move_subjects, move_tokens};
 use super::parameters::{
     ParameterReader, PreviousResolver, changes_directory, changes_user_ids, plain_text, reseal_for_rename,
@@ -12,23 +7,21 @@ use super::parameters::{
 use super::{application_groups, is_valid_name, required};
 use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::configuration::fields::transport::keep_sql_mode;
-use crate::context::{Context, Move, Request};
+use crate::context::Move;
 use crate::decide::admins::roles;
 use crate::decide::directory::{resolver_history, subject};
+use crate::decide::prelude::*;
 use crate::decide::stored::settings::{mark_modified, remove_setting};
-use crate::decision::facts::{Answer, Question};
-use crate::decision::{Defect, Refusal, Stop};
-use crate::policy::catalogue::access::SystemRight;
+use crate::decision::Defect;
+use crate::decision::facts::Answer;
 use crate::policy::condition::user::with_resolver_renamed;
-use crate::record::{Key, Parameter, PolicyV1, RealmV1, ResolverKind, ResolverV1, key};
+use crate::record::{Parameter, PolicyV1, RealmV1, ResolverV1};
 use crate::resolver::failure::ResolverFailure;
-use crate::resolver::resolver_name::{
-    LOCAL_ADMIN_RESOLVER, ResolverRef, is_active_directory, kind_named, name_of,
-};
+use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, ResolverRef, is_active_directory, kind_named};
 use crate::settings::masking::{secret_required, unmask};
 use crate::settings::organizations::organization_key;
 use crate::settings::parse_bool;
-use crate::user::{ResolverName, ResolverSpec};
+use crate::user::ResolverName;
 
 /// `system/setResolver`: creates, updates or renames a resolver definition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,15 +1,11 @@
 //! The form's fields, which are named after the parameters of `/system/setApplication`.
 
-use maud::html;
 use tessera_api_ops::applications::{claimed_groups_text, group_reference, replies_text};
 use tessera_core::configuration::Configuration;
 use tessera_core::configuration::application::{can_carry, is_second_factor};
 use tessera_core::decide::system::applications::ApplicationEntry;
-use tessera_core::record::{
-    ApplicationKind, ApplicationV1, FirstFactor, OidcClientV1, OidcOptionsV1, TokenType,
-};
+use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, OidcClientV1, OidcOptionsV1};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
-use tessera_texts::{Language, msg};
 
 use crate::admin::applications::labels::{kind_label, warning};
 use crate::admin::applications::oidc;
@@ -17,6 +13,7 @@ use crate::admin::forms::Control::{self, Checkboxes, Choice, Date, Lines, List, 
 use crate::admin::forms::{Field, Group};
 use crate::components::token::type_label;
 use crate::components::{GroupPicker, user_realms};
+use crate::prelude::*;
 
 pub(crate) struct Table<'a> {
     pub(crate) language: Language,

@@ -1,19 +1,13 @@
 //! Translates references to the old resolver and its groups.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use super::super::application_groups::counterpart;
-use crate::context::Context;
 use crate::decide::directory::roster_search::roster;
-use crate::decision::Stop;
+use crate::decide::prelude::*;
 use crate::policy::condition::split_negation;
 use crate::policy::condition::user::with_resolver_renamed;
 use crate::policy::condition::user_list::{format_group, parse_group, split_conditions};
 use crate::record::GroupV1;
-use crate::resolver::resolver_name::name_of;
 use crate::resolver::roster::{Freshness, MEMBER_OF};
-use crate::user::ResolverSpec;
 use crate::user::group::{Group, normalize_dn};
 
 pub(super) struct Translator<'a> {

@@ -1,24 +1,18 @@
 //! Finds the users to whom a rule would apply differently, because their groups or attributes differ in the new directory.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use tessera_proto::RuleDifference;
-use tessera_texts::text;
 
 use super::super::migrate_tokens::MoveRequest;
-use crate::context::Context;
 use crate::decide::directory::roster_search::roster;
 use crate::decide::directory::search_resolver;
+use crate::decide::prelude::*;
 use crate::decide::users::resolver::migrate_tokens::UserIdMap;
-use crate::decision::{Refusal, Stop};
 use crate::policy::condition::user::UserCondition;
 use crate::policy::{Directory, Identity};
 use crate::record::GroupV1;
-use crate::resolver::resolver_name::{ResolverRef, name_of};
+use crate::resolver::resolver_name::ResolverRef;
 use crate::resolver::roster::Freshness;
 use crate::user::group::MatchEffect;
-use crate::user::{UserEntry, UserId};
 
 const EXAMPLES_MAX: usize = 10;
 
