@@ -59,8 +59,8 @@ actions! { DEFINITIONS in Admin;
 }
 
 family! { INIT in Admin, "init": bool, "Administrators may enroll tokens of type ", ".";
-    "DPW" "EMAIL" "FIDO2" "FORWARD" "HMAC" "MOTP" "OCRA2" "PUSH" "PW" "QR" "RADIUS" "REMOTE" "SMS" "SPASS" "TOTP"
-    "U2F" "VOICE" "YUBICO" "YUBIKEY"
+    "DPW" "EMAIL" "FIDO2" "FORWARD" "HMAC" "MOTP" "OCRA2" "PUSH" "PW" "QR" "RADIUS" "REMOTE" "SMS" "SPASS" "TAN"
+    "TOTP" "U2F" "VOICE" "YUBICO" "YUBIKEY"
 }
 
 /// Returns the `init<TYPE>` action name for a token type.
