@@ -196,6 +196,8 @@ test("a bulk change that is refused for some tokens says how many it changed", a
   await cluster.call("/admin/disable", { serial: "G*" });
   await fixtures.setPolicy("limit", "enrollment", "tokencount=1");
   await startBulkAction("Enable");
+  await admin.expectText("Enable 3 tokens?");
+  await admin.press("Enable");
   await admin.expectText("Only 1 of 3 tokens were changed");
   assert.equal((await enabledSerials()).length, 1);
 });
