@@ -86,10 +86,10 @@ fn parameters<O: Operation>(operation: &O) -> Result<Vec<Parameter>, ClientError
                 Value::Null => {}
                 Value::Array(list) if list.is_empty() => all.push((name, Zeroizing::default())),
                 Value::Array(list) => {
-                    all.extend(list.into_iter().map(|one| (format!("{name}[]"), text(one))))
+                    all.extend(list.into_iter().map(|one| (format!("{name}[]"), text(one))));
                 }
                 Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Object(_) => {
-                    all.push((name, text(value)))
+                    all.push((name, text(value)));
                 }
             }
         }

@@ -82,7 +82,7 @@ impl Radius {
 async fn removal_question(client: &Client, name: &str) -> String {
     let question = format!("Remove RADIUS client {name} and its shared secret?");
     let request = ListApplications::default();
-    let listing = tokio::time::timeout(std::time::Duration::from_secs(3), client.run(&request));
+    let listing = tokio::time::timeout(Duration::from_secs(3), client.run(&request));
     let Ok(Ok(all)) = listing.await else { return question };
     let Some(owner) = all
         .applications

@@ -16,7 +16,7 @@ use tessera_proto as proto;
 use crate::linotp::admin::init::token_link;
 use crate::prelude::*;
 
-pub(crate) async fn list(call: Call, _: proto::ListAdmins) -> Result<Vec<proto::Administrator>, Failure> {
+pub(crate) async fn list(call: Call, _: ListAdmins) -> Result<Vec<proto::Administrator>, Failure> {
     let admins = call.run(ListAdmins).await?;
     Ok(admins.iter().map(|login| proto::Administrator { username: login.to_string() }).collect())
 }
@@ -61,10 +61,7 @@ fn assignment(entry: RoleEntry) -> proto::RoleAssignment {
     }
 }
 
-pub(crate) async fn list_roles(
-    call: Call,
-    _: proto::ListRoles,
-) -> Result<Vec<proto::RoleAssignment>, Failure> {
+pub(crate) async fn list_roles(call: Call, _: ListRoles) -> Result<Vec<proto::RoleAssignment>, Failure> {
     let entries = call.run(ListRoles).await?;
     Ok(entries.into_iter().map(assignment).collect())
 }
@@ -82,7 +79,7 @@ async fn reply_with_link(call: &Call, value: impl Serialize, holder: RoleHolder)
     Ok(reply::success(value, 1, invitation.as_ref().map(token_link)))
 }
 
-pub(crate) async fn list_keys(call: Call, _: proto::ListApiKeys) -> Result<Vec<proto::ApiKey>, Failure> {
+pub(crate) async fn list_keys(call: Call, _: ListApiKeys) -> Result<Vec<proto::ApiKey>, Failure> {
     let keys = call.run(ListApiKeys).await?;
     let summaries = keys.iter().map(|(name, key)| proto::ApiKey {
         name: name.to_string(),

@@ -137,7 +137,7 @@ pub(crate) async fn list(call: Call, request: ListApplications) -> Result<proto:
 
 pub(crate) async fn list_signing_keys(
     call: Call,
-    _: proto::ListSigningKeys,
+    _: ListSigningKeys,
 ) -> Result<Vec<proto::SigningKey>, Failure> {
     call.run(ListSigningKeys).await
 }

@@ -43,10 +43,7 @@ pub(crate) async fn start(
     Ok(summary(&job))
 }
 
-pub(crate) async fn list(
-    call: Call,
-    _: proto::ListInvitationJobs,
-) -> Result<Vec<proto::InvitationJob>, Failure> {
+pub(crate) async fn list(call: Call, _: ListInvitationJobs) -> Result<Vec<proto::InvitationJob>, Failure> {
     let jobs = call.run(ListInvitationJobs).await?;
     Ok(jobs.iter().map(|job| summary(job)).collect())
 }

@@ -105,7 +105,7 @@ fn user_params(user: proto::UserRef) -> UserParams {
 
 pub(crate) async fn list_blocked_sources(
     call: Call,
-    _: proto::ListBlockedSources,
+    _: ListBlockedSources,
 ) -> Result<proto::BlockedSources, Failure> {
     let list = call.run(ListBlockedSources).await?;
     let sources = list.iter().map(|(source, block)| proto::BlockedSource {

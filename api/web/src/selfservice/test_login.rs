@@ -13,7 +13,7 @@ use tessera_core::secret::constant_time_eq;
 use tessera_core::state::StateRead as _;
 
 use super::layout::{PortalLayout, PortalPage, Viewer};
-use crate::components::{text, text_field};
+use crate::components::text_field;
 use crate::flow::Flow;
 use crate::prelude::*;
 

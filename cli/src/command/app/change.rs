@@ -132,7 +132,7 @@ fn print_saved(format: Format, saved: &SavedApplication) -> anyhow::Result<()> {
     output::result(format, secret.as_ref().map_or(message.as_str(), Secret::expose), &to_json(saved))
 }
 
-fn to_json(saved: &SavedApplication) -> serde_json::Value {
+fn to_json(saved: &SavedApplication) -> Value {
     let oidc = saved.application.oidc.as_ref();
     json!({
         "name": saved.application.name,

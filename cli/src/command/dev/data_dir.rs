@@ -359,7 +359,7 @@ pub(super) fn random_password() -> anyhow::Result<String> {
 }
 
 /// A node's entry in `cluster.json`.
-fn node_entry(directory: &DevDir, id: u16, pid: u32) -> serde_json::Value {
+fn node_entry(directory: &DevDir, id: u16, pid: u32) -> Value {
     let layout = directory.node(id);
     json!({
         "id": id,
@@ -434,7 +434,7 @@ mod tests {
         let directory = prepare_dir(temp.path(), options()).unwrap();
         directory.write_cluster_file(&[11, 12, 13]).unwrap();
         let text = fs::read(temp.path().join("cluster.json")).unwrap();
-        let file: serde_json::Value = serde_json::from_slice(&text).unwrap();
+        let file: Value = serde_json::from_slice(&text).unwrap();
         assert_eq!(file["admin"]["user"], "admin");
         assert_eq!(file["admin"]["password"], directory.admin_password());
         let node = &file["nodes"][1];

@@ -65,7 +65,7 @@ pub(super) async fn create(
     transaction.commit().await?;
     database.close().await?;
 
-    let map = serde_json::Value::from_iter(COLUMNS.map(|column| (column, json!(column)))).to_string();
+    let map = Value::from_iter(COLUMNS.map(|column| (column, json!(column)))).to_string();
     let file = file.display().to_string();
     let parameters =
         [("Driver", "sqlite"), ("Database", &file), ("Password", ""), ("Table", "users"), ("Map", &map)];

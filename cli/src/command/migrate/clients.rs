@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use tessera_client::{Application, ListApplications, Policy, PolicyFilter, SetApplication};
-use tessera_core::decide::system_enrollment::PORTAL_POLICY;
+use tessera_core::decide::system::self_enrollment::PORTAL_POLICY;
 use tessera_core::record::ApplicationKind;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_migrate::report::{Direction, Kind, Logins};

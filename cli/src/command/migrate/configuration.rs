@@ -15,7 +15,7 @@ pub(super) async fn import_users(
     users: &ManagedUsers,
     dry_run: bool,
 ) -> Result<ImportedUsers, ClientError> {
-    let mapping = serde_json::Value::from_iter(ManagedUsers::COLUMNS.into_iter().zip(1..)).to_string();
+    let mapping = Value::from_iter(ManagedUsers::COLUMNS.into_iter().zip(1..)).to_string();
     let mut parameters = vec![("resolver", resolver), ("delimiter", ","), ("column_mapping", &mapping)];
     parameters.extend(users.ignores_case.then_some(("ignore_case", "true")));
     parameters.extend(dry_run.then_some(("dryrun", "true")));

@@ -130,7 +130,7 @@ fn cells(token: &TokenRow) -> [String; 16] {
 
 /// Reformats JSON onto one line. Other text is returned unchanged.
 fn compact_json(text: &str) -> String {
-    match serde_json::from_str::<serde_json::Value>(text) {
+    match serde_json::from_str::<Value>(text) {
         Ok(value) => value.to_string(),
         Err(_) => text.to_owned(),
     }
@@ -167,7 +167,7 @@ mod tests {
     fn token_info_is_on_one_line() {
         let token = TokenRow {
             serial: "A".to_owned(),
-            info: serde_json::Value::String("{\n\"hashlib\": \"sha1\"\n}".to_owned()),
+            info: Value::String("{\n\"hashlib\": \"sha1\"\n}".to_owned()),
             ..TokenRow::default()
         };
         assert_eq!(cells(&token)[14], "{\"hashlib\":\"sha1\"}");

@@ -382,7 +382,7 @@ async fn send(
         };
         output::note(&format!("import interrupted ({problem}), retrying"));
         attempt += 1;
-        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 

@@ -105,7 +105,7 @@ mod tests {
         Bootstrap { admin: Some(("root".to_owned(), SecretText::from("toor"))), ..Bootstrap::default() }
     }
 
-    fn settings(state: &mut TestState) -> std::collections::BTreeMap<String, String> {
+    fn settings(state: &mut TestState) -> BTreeMap<String, String> {
         match state.run(&GetConfig::default()).unwrap() {
             ConfigView::All(all) => all,
             ConfigView::SingleEntry(..) => panic!("expected all entries, got one"),

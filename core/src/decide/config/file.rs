@@ -82,7 +82,7 @@ impl Request for ApplyConfig {
         for (id, item) in targets {
             match item {
                 Some(item) => {
-                    self.add(cx, &mut plan, &id, item).map_err(|refusal| name_item(&id, refusal.into()))?
+                    self.add(cx, &mut plan, &id, item).map_err(|refusal| name_item(&id, refusal.into()))?;
                 }
                 None => drop(plan.targets.insert(id, None)),
             }

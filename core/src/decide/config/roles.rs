@@ -50,7 +50,9 @@ pub(super) fn parse(table: Value) -> Result<Vec<Entry>, Refusal> {
             let fields = match holder {
                 Value::String(login) => Item::default().with("login", login),
                 Value::Object(fields) if !fields.values().any(Value::is_object) => Item(fields),
-                _ => return Err(invalid()),
+                Value::Null | Value::Bool(_) | Value::Number(_) | Value::Array(_) | Value::Object(_) => {
+                    return Err(invalid());
+                }
             };
             entries.push(Entry { role: role.clone(), fields });
         }

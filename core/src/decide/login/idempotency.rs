@@ -204,7 +204,7 @@ fn to_record(
     verdict: &Verdict,
     names: Option<LoginNames>,
     request: crate::secret::PinHash,
-    expires_at: crate::time::UnixMillis,
+    expires_at: UnixMillis,
 ) -> Option<ReplyV1> {
     // The images and links in privacyIDEA's challenges are large, and may hold the seed of a new token.
     if let Some(LoginDetail::Remote(text)) = &verdict.detail
@@ -399,7 +399,7 @@ mod tests {
             let detail = Some(LoginDetail::Failure("wrong otp value".to_owned()));
             let verdict = Verdict { auth_info: auth_info.clone(), challenge, detail, ..Verdict::default() };
             let hash = crate::secret::PinHash { key: crate::secret::KeyId(1), salt: [0; 16], mac: [0; 32] };
-            let record = to_record(&verdict, None, hash, crate::time::UnixMillis(1)).unwrap();
+            let record = to_record(&verdict, None, hash, UnixMillis(1)).unwrap();
             assert_eq!(from_record(&record), (verdict, None));
         }
     }

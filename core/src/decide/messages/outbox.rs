@@ -284,10 +284,7 @@ impl Request for ClaimMessage {
 
 /// Returns the messages whose claim has expired, as candidates for [`ClaimMessage`].
 #[must_use]
-pub fn unclaimed_messages(
-    state: &dyn crate::state::StateRead,
-    now: crate::time::UnixMillis,
-) -> Vec<TransactionId> {
+pub fn unclaimed_messages(state: &dyn StateRead, now: UnixMillis) -> Vec<TransactionId> {
     if state.index_len(&IndexKey::Outbox) == 0 {
         return Vec::new();
     }

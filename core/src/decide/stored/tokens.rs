@@ -27,7 +27,7 @@ pub(crate) fn clear_failures(cx: &mut Context<'_>, serial: &Serial) {
     unfamiliar::clear(cx, serial);
     let stored = cx.view.usage(serial);
     if lockout::has_failures(&stored) {
-        let mut usage = crate::record::UsageV1::clone(&stored);
+        let mut usage = UsageV1::clone(&stored);
         lockout::clear_lockout(&mut usage);
         cx.view.put_usage(serial, usage);
     }

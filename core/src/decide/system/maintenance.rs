@@ -76,7 +76,6 @@ mod tests {
     use super::*;
     use crate::decide::test_state::TestState;
     use crate::record::{Key, Record};
-    use crate::state::StateRead as _;
 
     fn record(state: &TestState, key: &Key) -> Option<Record> {
         state.record(key).map(|slot| slot.record)

@@ -6,7 +6,7 @@ use tessera_core::policy::role::Role;
 use tessera_core::resolver::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 
 use crate::components::role::role_label;
-use crate::components::{GroupPicker, checkbox, select_field, text, text_field};
+use crate::components::{GroupPicker, checkbox, select_field, text_field};
 use crate::prelude::*;
 
 const ALL_REALMS: &str = "*";

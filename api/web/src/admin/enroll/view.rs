@@ -6,7 +6,7 @@ use tessera_core::policy::catalogue::admin::init_action_name;
 
 use crate::admin::context::AdminContext;
 use crate::components::token::{code_list, format_secret, passkey_errors};
-use crate::components::{authenticator, secret_field, select_field, text, text_field};
+use crate::components::{authenticator, secret_field, select_field, text_field};
 use crate::prelude::*;
 
 named_enum! {

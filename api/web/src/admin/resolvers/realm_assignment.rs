@@ -8,7 +8,7 @@ use super::test_result::TestResult;
 use super::view::{ResolverType, resolver_url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::components::{extract_refusal, text, text_field};
+use crate::components::{extract_refusal, text_field};
 use crate::prelude::*;
 
 /// Suggested name for the first realm.

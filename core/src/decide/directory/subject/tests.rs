@@ -49,7 +49,7 @@ fn a_reused_id_never_returns_to_an_earlier_subject() {
     let mut state = TestState::with_users();
     let subjects =
         ["alice", "bob", "alice", "bob"].map(|login| sign_in(&mut state, &user("staff", "u1", login)));
-    assert_eq!(std::collections::BTreeSet::from(subjects).len(), 4);
+    assert_eq!(BTreeSet::from(subjects).len(), 4);
 }
 
 /// Signs in with the token H1.

@@ -1,14 +1,12 @@
 //! Changes to an application's connection: its RADIUS clients, addresses and first key.
 
-use crate::decide::system::radius_clients::given_secret;
 use tessera_texts::{Label, msg};
 
 use super::oidc::NOT_FOR_OIDC;
 use super::{LINOTP_NETWORKS_MAX, SetApplication, conflict, keys, put};
-use crate::context::Request as _;
 use crate::decide::login::radius::find_radius_client;
 use crate::decide::prelude::*;
-use crate::decide::system::radius_clients::{NETWORKS_MAX, SetRadiusClient, parse_networks};
+use crate::decide::system::radius_clients::{NETWORKS_MAX, SetRadiusClient, given_secret, parse_networks};
 use crate::record::{ApplicationKind, ApplicationV1, FirstFactor};
 use crate::user::{ApplicationName, RadiusClientName};
 

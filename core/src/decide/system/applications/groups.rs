@@ -68,7 +68,7 @@ pub(super) fn apply(
 /// Returns `None` for all groups.
 pub(super) fn claimed_groups(lists: &[GroupChoice]) -> Option<Vec<GroupChoice>> {
     let split = |choice: &GroupChoice| match choice {
-        GroupChoice::Named(list) => split_groups(list).into_iter().map(GroupChoice::Named).collect(),
+        GroupChoice::Named(list) => split_groups(list).map(GroupChoice::Named).collect(),
         GroupChoice::Exact(_) => vec![choice.clone()],
     };
     Some(lists.iter().flat_map(split).collect()).filter(|all| *all != [GroupChoice::from(EVERYONE)])

@@ -1,7 +1,6 @@
 //! Checks resolvers, and finds namesakes in them of whom no setting says whether they are one person.
 
 use super::finding::{AffectedObject, Finding};
-use crate::context::Request as _;
 use crate::decide::directory::known_logins::{KnownAccount, accounts_named};
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
 use crate::decide::prelude::*;

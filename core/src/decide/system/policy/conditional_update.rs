@@ -86,7 +86,6 @@ mod tests {
     use crate::decide::fixtures::{add_policy, add_policy_for, as_root, draft_policy, exists};
     use crate::decide::test_state::TestState;
     use crate::record::Key;
-    use crate::state::StateRead as _;
 
     fn policy(scope: &str, action: &str, user: &str) -> SetPolicy {
         draft_policy(scope, action, user, "*")
@@ -101,7 +100,7 @@ mod tests {
     }
 
     fn stored(state: &TestState) -> String {
-        let configuration = crate::configuration::Configuration::load(state);
+        let configuration = Configuration::load(state);
         export(configuration.policies.iter().map(AsRef::as_ref))
     }
 

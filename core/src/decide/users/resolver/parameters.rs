@@ -105,7 +105,7 @@ impl ParameterReader<'_> {
                     None => continue,
                 },
                 (Secret, _) => Parameter::Secret(self.secret(name, random)?),
-                (_, Required) => parse_plain(name, value_type, super::required(sent, name)?)?,
+                (_, Required) => parse_plain(name, value_type, required(sent, name)?)?,
                 (_, MayBeEmpty) => {
                     parse_plain(name, value_type, sent.ok_or(Refusal::MissingParameter(name))?)?
                 }

@@ -164,7 +164,7 @@ fn check_t_answers_for_the_user_who_opened_the_challenge_at_validate() {
     open_challenge(&mut site, EntryPoint::Validate, &request("hans", PIN));
     for value in [false, true] {
         let (sent, result) = exchange(&mut site, &reply(value, &json!({})), check_t).unwrap();
-        assert_eq!((sent.user.as_str(), &sent.transaction), ("hans", &check.transaction_id));
+        assert_eq!((sent.user.as_str(), &sent.transaction), ("hans", &check.0.transaction_id));
         assert!(matches!(result, TransactionVerdict::Checked { verdict, .. } if verdict.accepted() == value));
     }
 }
