@@ -271,7 +271,7 @@ impl Site {
 
     /// Returns the `action_detail` of the last audit row.
     pub(super) fn reason(&self) -> &str {
-        &self.state.last_audit().action_detail
+        self.state.last_audit().action_detail.as_ref()
     }
 
     /// Returns the number of password checks sent to resolvers.
