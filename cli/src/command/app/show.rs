@@ -61,7 +61,10 @@ pub(super) async fn show(client: &Client, format: Format, name: &str) -> anyhow:
         return output::json(&status);
     }
     output::line(&summary(&status.application));
-    for (label, value) in fields(&status).into_iter().filter(|(_, value)| !value.is_empty()) {
+    let fields = fields(&status).into_iter().map(|(label, value)| (label.to_owned(), value));
+    for (label, value) in
+        fields.chain(plain_options(&status.application)).filter(|(_, text)| !text.is_empty())
+    {
         output::line(&format!("  {label:16}{value}"));
     }
     match status.recent_logins.as_deref() {
@@ -86,12 +89,22 @@ pub(super) async fn show(client: &Client, format: Format, name: &str) -> anyhow:
     Ok(())
 }
 
+/// Returns the options that nothing else describes, so that a new one needs no code here.
+fn plain_options(application: &Application) -> Vec<(String, String)> {
+    const DESCRIBED: &str = "name type enabled realm groups first_factor otp_prompt methods grace_until replies \
+        radius_clients addresses keys policies oidc";
+    let Value::Object(all) = json!(application) else { return Vec::new() };
+    let is_plain = |name: &str| !DESCRIBED.split(' ').any(|described| described == name);
+    all.into_iter()
+        .filter(|(name, value)| is_plain(name) && !value.is_null() && *value != false)
+        .map(|(name, value)| (name, value.as_str().map_or_else(|| value.to_string(), str::to_owned)))
+        .collect()
+}
+
 fn fields(status: &ApplicationStatus) -> Vec<(&'static str, String)> {
     let application = &status.application;
     let mut fields = vec![
         ("type", application.kind.clone()),
-        ("title", application.title.clone()),
-        ("instructions", application.instructions.clone()),
         ("enrolled", enrollment(status).unwrap_or_default()),
         ("RADIUS clients", application.radius_clients.join(", ")),
         ("addresses", application.addresses.join(", ")),

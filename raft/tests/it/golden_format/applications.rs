@@ -31,9 +31,8 @@ pub(super) fn record() -> Record {
         methods: Some(vec![TokenType::Totp]),
         grace_until: Some(UnixMillis(400)),
         prompts_for_otp: false,
-        title: Box::default(),
-        instructions: Box::default(),
         replies: vec![GroupReplyV1 { group: None, attributes: "Class=a".into() }],
+        ..ApplicationV1::linotp(ConnectionV1::default())
     }))
 }
 

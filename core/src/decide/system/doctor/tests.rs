@@ -303,11 +303,10 @@ fn reports_grace_periods_and_empty_groups() {
             methods: None,
             grace_until: Some(UnixMillis::from_seconds(until)),
             prompts_for_otp: false,
-            title: Box::default(),
-            instructions: Box::default(),
             replies: Vec::new(),
+            ..ApplicationV1::linotp(ConnectionV1::default())
         };
-        state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
+        state.put(Key::Application("vpn".into()), Record::application(application));
         assert_eq!(finding_codes(&mut state), expected);
     }
 }
@@ -325,11 +324,10 @@ fn reports_unconnected_applications_and_autoenrollment_under_linotps_rules() {
         methods: Some(vec![TokenType::Totp]),
         grace_until: None,
         prompts_for_otp: false,
-        title: Box::default(),
-        instructions: Box::default(),
         replies: Vec::new(),
+        ..ApplicationV1::linotp(ConnectionV1::default())
     };
-    state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
+    state.put(Key::Application("vpn".into()), Record::application(application));
     assert_eq!(finding_codes(&mut state), "application_without_connection");
     for (method, realm, rejects, expected) in [
         ("totp", "corp", false, true),
@@ -364,11 +362,10 @@ fn reports_a_push_only_application_without_plain_confirmation() {
         methods: Some(vec![TokenType::Push]),
         grace_until: None,
         prompts_for_otp: false,
-        title: Box::default(),
-        instructions: Box::default(),
         replies: Vec::new(),
+        ..ApplicationV1::linotp(ConnectionV1::default())
     };
-    state.put(Key::Application("desktop".into()), Record::Application(Arc::new(application)));
+    state.put(Key::Application("desktop".into()), Record::application(application));
     for (mode, client, expected) in
         [("code", "*", true), ("plain", "192.0.2.41", true), ("plain", "192.0.2.40", false)]
     {

@@ -50,9 +50,8 @@ pub(super) fn application(site: &mut Site, name: &str, change: impl FnOnce(&mut 
         methods: None,
         grace_until: None,
         prompts_for_otp: false,
-        title: Box::default(),
-        instructions: Box::default(),
         replies: Vec::new(),
+        ..ApplicationV1::linotp(ConnectionV1::default())
     };
     change(&mut record);
     site.state.put(Key::Application(name.into()), Record::application(record));
