@@ -433,6 +433,7 @@ mod tests {
                     "init.rs",
                     "phone",
                     "phone.rs",
+                    "prelude.rs",
                     "profile.rs",
                     "skipped_otps.rs",
                     "serial.rs",
