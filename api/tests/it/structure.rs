@@ -86,7 +86,7 @@ fn no_crate_has_an_import_cycle() {
 fn a_login_sits_below_administration() {
     const ALLOWED: &str =
         "auth_context challenge directory enrollment foreign_pin login messages otp_key password person
-        pin policy_lookup protection rights sealed_fields stored token_holder usage";
+        pin policy_lookup prelude protection rights sealed_fields stored token_holder usage";
     let is_allowed = |area: &String| ALLOWED.split_whitespace().any(|allowed| allowed == area);
     let area = |module: &[String]| module.get(1).filter(|_| module[0] == "decide").cloned();
     let imports = imports::read(&sources(&packages()["tessera-core"]));
