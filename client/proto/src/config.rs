@@ -128,7 +128,7 @@ pub struct SetSelfEnrollment {
 operation!(SetSelfEnrollment, Route::post("/system/setSelfEnrollment"), bool);
 
 /// A page of the configuration history.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 pub struct ConfigHistory {
     /// The oldest version that is still available.
     pub oldest: u64,
@@ -147,6 +147,10 @@ pub struct ConfigChange {
     pub version: u64,
     /// RFC 3339, in UTC.
     pub time: String,
+    /// `time` in Unix milliseconds, for the server's own pages. Never sent.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub unix_millis: u64,
     /// Empty if no administrator made the change; `null` if the caller may not read the audit log.
     pub administrator: Option<String>,
     /// `null` if the caller may not read the audit log.
@@ -166,6 +170,10 @@ pub struct ConfigDiff {
     pub from: u64,
     /// The version of the `after` values.
     pub to: u64,
+    /// Whether `to` is older than the current version, for the server's own pages. Never sent.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub has_later_changes: bool,
     /// Set if the difference is a single change.
     pub change: Option<ConfigChange>,
     /// The items that differ.

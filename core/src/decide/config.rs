@@ -27,8 +27,8 @@ mod write;
 
 pub use diff::Operation;
 pub use file::ApplyConfig;
-pub use queries::{ChangeSummary, ConfigDiff, HistoryPage};
 pub use rollback::{RollbackConfig, RollbackTarget};
 pub use tessera_proto::{
-    ChangeOptions, ConfigItemDiff, ConfigReport, DiffConfig, ExportConfig, GetConfigHistory,
+    ChangeOptions, ConfigChange, ConfigDiff, ConfigHistory, ConfigItemDiff, ConfigReport, DiffConfig,
+    ExportConfig, GetConfigHistory,
 };

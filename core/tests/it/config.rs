@@ -16,7 +16,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::cluster::bootstrap::Bootstrap;
 use tessera_core::decide::config::{
-    ApplyConfig, ChangeOptions, ConfigItemDiff, ConfigReport, ExportConfig, GetConfigHistory, HistoryPage,
+    ApplyConfig, ChangeOptions, ConfigHistory, ConfigItemDiff, ConfigReport, ExportConfig, GetConfigHistory,
     RollbackConfig, RollbackTarget,
 };
 use tessera_core::decide::directory::user::UserParams;
@@ -128,7 +128,7 @@ fn roll_back(state: &mut TestState, target: RollbackTarget) -> Result<ConfigRepo
     state.run(&RollbackConfig { target, options: ChangeOptions::default() })
 }
 
-fn history(state: &mut TestState) -> HistoryPage {
+fn history(state: &mut TestState) -> ConfigHistory {
     state.run(&GetConfigHistory { limit: Some(usize::MAX), ..GetConfigHistory::default() }).unwrap()
 }
 

@@ -9,7 +9,7 @@ use tessera_core::audit::login_method::LoginMethod;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::context::Request;
-use tessera_core::decide::oidc::signing_keys::{ListSigningKeys, RotateSigningKeys};
+use tessera_core::decide::oidc::signing_keys::RotateSigningKeys;
 use tessera_core::decide::system::applications::{
     ApplicationWarning, CheckApplications, ListApplications, to_reply,
 };
@@ -133,13 +133,6 @@ pub(crate) async fn list(call: Call, request: ListApplications) -> Result<proto:
         recent_callers: others.map(|others| others.callers),
     };
     Ok(proto::Applications { applications: applications.collect(), other_clients, logins_unavailable })
-}
-
-pub(crate) async fn list_signing_keys(
-    call: Call,
-    _: ListSigningKeys,
-) -> Result<Vec<proto::SigningKey>, Failure> {
-    call.run(ListSigningKeys).await
 }
 
 pub(crate) async fn rotate_signing_keys(

@@ -7,40 +7,12 @@ use std::collections::BTreeMap;
 use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, Text, optional, required, value};
 use tessera_api_ops::config_params::{STRICT, audit_action, checked, rollback_target, set_policy_request};
 use tessera_api_ops::impact;
-use tessera_core::decide::config::{ApplyConfig, ChangeOptions, ChangeSummary, RollbackConfig};
+use tessera_core::decide::config::{ApplyConfig, ChangeOptions, RollbackConfig};
 use tessera_core::decide::system::policy::{DelPolicy, PreviewLostRights, SetPolicy};
 use tessera_core::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
 use tessera_proto as proto;
 
 use crate::prelude::*;
-
-fn change(change: ChangeSummary) -> proto::ConfigChange {
-    let ChangeSummary { version, at, administrator, client, action, first_items, item_count } = change;
-    proto::ConfigChange {
-        version,
-        time: at.format("%FT%TZ"),
-        administrator,
-        client,
-        action,
-        first_items,
-        item_count,
-    }
-}
-
-pub(crate) async fn history(
-    call: Call,
-    request: proto::GetConfigHistory,
-) -> Result<proto::ConfigHistory, Failure> {
-    let page = call.run(request).await?;
-    let changes = page.changes.into_iter().map(change).collect();
-    Ok(proto::ConfigHistory { oldest: page.oldest, current: page.current, changes, has_more: page.has_more })
-}
-
-pub(crate) async fn diff(call: Call, request: proto::DiffConfig) -> Result<proto::ConfigDiff, Failure> {
-    let diff = call.run(request).await?;
-
-    Ok(proto::ConfigDiff { from: diff.from, to: diff.to, change: diff.change.map(change), items: diff.items })
-}
 
 pub(crate) async fn rollback(
     call: Call,

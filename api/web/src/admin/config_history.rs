@@ -4,10 +4,11 @@ use tessera_api_ops::audit::labels::action_label;
 use tessera_api_ops::config_params::{audit_action, rollback_target};
 use tessera_api_ops::impact::of_rollback;
 use tessera_core::decide::config::{
-    ChangeOptions, ChangeSummary, ConfigDiff, ConfigItemDiff, ConfigReport, DiffConfig, GetConfigHistory,
-    HistoryPage, Operation, RollbackConfig, RollbackTarget,
+    ChangeOptions, ConfigChange, ConfigDiff, ConfigHistory, ConfigItemDiff, ConfigReport, DiffConfig,
+    GetConfigHistory, Operation, RollbackConfig, RollbackTarget,
 };
 use tessera_core::decide::impact::Impact;
+use tessera_core::time::UnixMillis;
 
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
@@ -73,7 +74,7 @@ fn rollback_title(language: Language, target: RollbackTarget) -> String {
     }
 }
 
-fn render_list(ctx: &AdminContext, page: &HistoryPage, filter: &str) -> Html {
+fn render_list(ctx: &AdminContext, page: &ConfigHistory, filter: &str) -> Html {
     let label = ctx.say(msg::history_policy_realm_or_other);
     html! {
         div.work.person.settings {
@@ -96,7 +97,7 @@ fn render_list(ctx: &AdminContext, page: &HistoryPage, filter: &str) -> Html {
     }
 }
 
-fn row(ctx: &AdminContext, change: &ChangeSummary) -> Html {
+fn row(ctx: &AdminContext, change: &ConfigChange) -> Html {
     let more = change.item_count.saturating_sub(change.first_items.len() as u64);
     html! {
         li {
@@ -110,10 +111,10 @@ fn row(ctx: &AdminContext, change: &ChangeSummary) -> Html {
     }
 }
 
-fn origin(ctx: &AdminContext, change: &ChangeSummary) -> Html {
+fn origin(ctx: &AdminContext, change: &ConfigChange) -> Html {
     html! {
         p.soft {
-            (ctx.local_time(change.at).render_with_day(ctx.language))
+            (ctx.local_time(UnixMillis(change.unix_millis)).render_with_day(ctx.language))
             " · " (action_label(ctx.language, &change.action).unwrap_or(&change.action))
             @for part in change.administrator.iter().chain(&change.client).filter(|part| !part.is_empty()) { " · " (part) }
         }
@@ -130,7 +131,7 @@ fn render_diff(ctx: &AdminContext, diff: &ConfigDiff) -> Html {
                 @if ctx.may_write() {
                     (form.button("", "undo", &version, ctx.say(msg::history_undo_change)))
                 }
-                @if diff.to < diff.current {
+                @if diff.has_later_changes {
                     @if ctx.may_write() {
                         (form.button("", "version", &version,
                             ctx.say(msg::history_roll_back_version)))

@@ -1,6 +1,6 @@
 //! `config/history` and `config/diff`.
 
-use tessera_proto::{ConfigItemDiff, DiffConfig, GetConfigHistory};
+use tessera_proto::{ConfigChange, ConfigDiff, ConfigHistory, DiffConfig, GetConfigHistory};
 
 use super::diff::diff;
 use super::history;
@@ -11,54 +11,32 @@ use crate::record::ConfigChangeV1;
 
 const DEFAULT_LIMIT: usize = 50;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct HistoryPage {
-    pub oldest: u64,
-    pub current: u64,
-    pub changes: Vec<ChangeSummary>,
-    pub has_more: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ChangeSummary {
-    /// The version that the change created.
-    pub version: u64,
-    pub at: UnixMillis,
-    /// `None`, like `client`, if the caller may not read the audit log.
-    pub administrator: Option<String>,
-    pub client: Option<String>,
-    pub action: String,
-    pub first_items: Vec<String>,
-    pub item_count: u64,
-}
-
-impl ChangeSummary {
-    fn new(version: u64, change: &ConfigChangeV1, shows_author: bool) -> Self {
-        Self {
-            version,
-            at: change.at,
-            administrator: shows_author.then(|| change.administrator.to_string()),
-            client: shows_author.then(|| change.client.to_string()),
-            action: change.action.to_string(),
-            first_items: change.first_items.iter().map(ToString::to_string).collect(),
-            item_count: change.item_count,
-        }
+fn summary(version: u64, change: &ConfigChangeV1, shows_author: bool) -> ConfigChange {
+    ConfigChange {
+        version,
+        time: change.at.format("%FT%TZ"),
+        unix_millis: change.at.0,
+        administrator: shows_author.then(|| change.administrator.to_string()),
+        client: shows_author.then(|| change.client.to_string()),
+        action: change.action.to_string(),
+        first_items: change.first_items.iter().map(ToString::to_string).collect(),
+        item_count: change.item_count,
     }
 }
 
 impl Request for GetConfigHistory {
-    type Reply = HistoryPage;
+    type Reply = ConfigHistory;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<HistoryPage, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigHistory, Stop> {
         let extent = history::extent(cx);
         let shows_author = may_read_audit_log(cx)?;
         let newest = self.before.unwrap_or(u64::MAX).saturating_sub(1).min(extent.current);
         let filter =
             self.item.as_ref().filter(|text| !text.is_empty()).map(|text| text.trim().to_lowercase());
         let mut page =
-            HistoryPage { oldest: extent.oldest, current: extent.current, ..HistoryPage::default() };
+            ConfigHistory { oldest: extent.oldest, current: extent.current, ..ConfigHistory::default() };
         for version in (extent.oldest + 1..=newest).rev() {
             let change = history::load(cx, version)?;
             // A change without details may have touched any item.
@@ -72,21 +50,11 @@ impl Request for GetConfigHistory {
                 page.has_more = true;
                 break;
             }
-            page.changes.push(ChangeSummary::new(version, &change, shows_author));
+            page.changes.push(summary(version, &change, shows_author));
         }
         cx.audit.success = true;
         Ok(page)
     }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConfigDiff {
-    pub from: u64,
-    pub to: u64,
-    pub current: u64,
-    /// Set if the difference is a single change.
-    pub change: Option<ChangeSummary>,
-    pub items: Vec<ConfigItemDiff>,
 }
 
 impl Request for DiffConfig {
@@ -103,11 +71,11 @@ impl Request for DiffConfig {
             items.iter_mut().for_each(|item| std::mem::swap(&mut item.before, &mut item.after));
         }
         let change = match to == from + 1 {
-            true => Some(ChangeSummary::new(to, &*history::load(cx, to)?, may_read_audit_log(cx)?)),
+            true => Some(summary(to, &*history::load(cx, to)?, may_read_audit_log(cx)?)),
             false => None,
         };
         cx.audit.success = true;
-        Ok(ConfigDiff { from, to, current, change, items: diff(cx, &items) })
+        Ok(ConfigDiff { from, to, has_later_changes: to < current, change, items: diff(cx, &items) })
     }
 }
 
