@@ -2,7 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_ops::sinks::{TestOutcome, run_test};
+use tessera_api_ops::sinks::run_test;
 use tessera_core::decide::system::sinks::SinkStatus;
 use tessera_core::record::SinkFraming;
 use tessera_proto as proto;
@@ -38,16 +38,5 @@ pub(crate) async fn set(call: Call, request: proto::SetSink) -> Result<proto::Sa
 }
 
 pub(crate) async fn send_test(call: Call, request: proto::TestSink) -> Result<proto::SinkTest, Failure> {
-    let (acknowledged, strict_confirmation, error) = match run_test(&call, request).await? {
-        TestOutcome::Acknowledged => (true, false, None),
-        TestOutcome::Unconfirmed { is_strict } => (false, is_strict, None),
-        TestOutcome::Failed(error) => (false, false, Some(error)),
-    };
-    Ok(proto::SinkTest {
-        delivered: error.is_none(),
-        acknowledged,
-        strict_confirmation,
-        node: call.shared.node.name().to_owned(),
-        error,
-    })
+    run_test(&call, request).await
 }

@@ -2,11 +2,12 @@
 
 mod table;
 
-use tessera_api_ops::sinks::{TestOutcome, run_test};
+use tessera_api_ops::sinks::run_test;
 use tessera_core::decide::system::sinks::{
     DEFAULT_BATCH_SIZE, ListSinks, RemoveSink, SetSink, SinkStatus, TestSink,
 };
 use tessera_core::record::{Key, SinkSecret};
+use tessera_proto::SinkTest;
 
 use self::table::{clear_parameter, table};
 use crate::admin::context::AdminContext;
@@ -43,7 +44,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let sinks = call.run_as_action("system/getSinks", ListSinks).await?;
     let stored = sinks.iter().find(|sink| sink.name.as_str() == name);
     let dialog = match (tested, editor.action(), call.params.text("ask"), stored) {
-        (Some(outcome), ..) => Dialog::Tested(test_result(&ctx, call.shared.node.name(), &name, &outcome)),
+        (Some(outcome), ..) => Dialog::Tested(test_result(&ctx, &name, &outcome)),
         (_, "create", ..) | (_, "", Some("create"), _) => Dialog::Edit(None),
         (_, "save", _, Some(_)) | (_, "", Some("edit"), Some(_)) => Dialog::Edit(stored),
         (_, "", Some("remove"), Some(_)) => Dialog::Remove(&name),
@@ -177,19 +178,20 @@ fn render_dialog(ctx: &AdminContext, editor: &Editor, dialog: &Dialog<'_>) -> Ht
     editor.form(PAGE, "question card ask", &content)
 }
 
-fn test_result(ctx: &AdminContext, node: &str, name: &str, outcome: &TestOutcome) -> Html {
-    let (tone, title, text) = match outcome {
-        TestOutcome::Acknowledged => (
+fn test_result(ctx: &AdminContext, name: &str, outcome: &SinkTest) -> Html {
+    let node = outcome.node.as_str();
+    let (tone, title, text) = match &outcome.error {
+        None if outcome.acknowledged => (
             Tone::Success,
             say!(ctx.language, sink_node_delivered_test_event, node, name),
             ctx.say(msg::sink_type_sink_test),
         ),
-        TestOutcome::Unconfirmed { is_strict } => (
+        None => (
             Tone::Info,
             say!(ctx.language, sink_node_sent_test_event, node, name),
-            unconfirmed_advice(ctx.language, *is_strict),
+            unconfirmed_advice(ctx.language, outcome.strict_confirmation),
         ),
-        TestOutcome::Failed(error) => {
+        Some(error) => {
             (Tone::Warn, say!(ctx.language, sink_node_failed_deliver_test, node, name), error.as_str())
         }
     };
