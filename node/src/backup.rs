@@ -28,7 +28,7 @@ pub use key_file::BackupKeyError;
 pub use restore::{RestoreOptions, RestoreReport, restore};
 pub(crate) use restore::{decide_offline, target};
 pub(crate) use stream::required_keys;
-pub use stream::{BackupStream, StartBackupError, encrypt_stream};
+pub use stream::{BackupStream, encrypt_stream};
 
 use crate::keys::secret_file::{self, FileError, io_error};
 use crate::keys::{KeyFileError, KeyLineProblem, StoredKeys};

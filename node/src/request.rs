@@ -46,7 +46,7 @@ use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 use tracing::Span;
 
 use self::contention::{HeldQueues, is_caused_by_guesses};
-pub use self::error::{Cause, RunDefect, RunError};
+pub use self::error::{Cause, RunDefect, RunError, TaskError};
 use self::list_permits::{ListLimiter, ListPermits};
 use self::progress::{Evaluation, Job, RequestState};
 use self::user_queue::UserQueues;

@@ -19,7 +19,7 @@ use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken, push_o
 use tessera_core::secret::SecretText;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::RealmName;
-use tessera_node::{ImportJob, ImportJobError, Node, RunError};
+use tessera_node::{ImportJob, Node, RunError, TaskError};
 use tessera_texts::{Text, text};
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -135,18 +135,18 @@ pub fn stream_progress(
 }
 
 /// Builds the final progress line of an interrupted import. Includes a `stop_code` if the error is retryable.
-fn interruption_line(error: &ImportJobError) -> Value {
+fn interruption_line(error: &TaskError) -> Value {
     let permanent =
         |kind: ErrorKind| json!({ "done": false, "error": error.to_string(), "kind": kind.name() });
     // Do not change these messages: existing clients use them to decide whether to retry.
     let (code, message) = match error {
-        ImportJobError::Run(RunError::Unavailable) => ("unavailable", "the cluster is not available"),
-        ImportJobError::Run(RunError::OutcomeUnknown) => {
+        TaskError::Run(RunError::Unavailable) => ("unavailable", "the cluster is not available"),
+        TaskError::Run(RunError::OutcomeUnknown) => {
             ("outcome_unknown", "the outcome of the request is not known")
         }
-        ImportJobError::Run(RunError::Busy(_)) => ("busy", "the node is busy"),
-        ImportJobError::Run(RunError::Defect(_)) => return permanent(ErrorKind::Internal),
-        ImportJobError::Refused(refusal) => return permanent(refusal.kind()),
+        TaskError::Run(RunError::Busy(_)) => ("busy", "the node is busy"),
+        TaskError::Run(RunError::Defect(_)) => return permanent(ErrorKind::Internal),
+        TaskError::Refused(refusal) => return permanent(refusal.kind()),
     };
     json!({ "done": false, "error": message, "stop_code": code, "kind": ErrorKind::Unavailable.name() })
 }
@@ -157,7 +157,7 @@ pub async fn summarize(
     parsed: ParsedFile,
     dry_run: bool,
     permit: OwnedSemaphorePermit,
-) -> Result<Summary, ImportJobError> {
+) -> Result<Summary, TaskError> {
     let ParsedFile { job, skipped, failed: failed_rows, notes, .. } = parsed;
     let mut summary = Summary {
         preview: preview::first_rows(&job.rows),
@@ -181,7 +181,7 @@ async fn run(
     job: ImportJob,
     dry_run: bool,
     report: &mut (dyn FnMut(Vec<RowReport>) + Send),
-) -> Result<(), ImportJobError> {
+) -> Result<(), TaskError> {
     if dry_run {
         node.dry_run_import(&job, caller, report).await
     } else {
@@ -408,6 +408,6 @@ mod tests {
                 json!({"done": false, "error": message, "stop_code": code, "kind": "unavailable"})
             );
         }
-        assert_eq!(interruption_line(&ImportJobError::Refused(Refusal::NoSession)).get("stop_code"), None);
+        assert_eq!(interruption_line(&TaskError::Refused(Refusal::NoSession)).get("stop_code"), None);
     }
 }

@@ -21,7 +21,7 @@ use tokio::task::spawn_blocking;
 use super::BackupSecret;
 use super::container::Encryptor;
 use crate::node::Node;
-use crate::request::RunError;
+use crate::request::{RunError, TaskError};
 
 const CHUNK_BYTES: usize = 64 * 1024;
 /// Chunks buffered for the receiver. Together with the chunk being filled, this bounds a backup's memory use.
@@ -32,23 +32,15 @@ const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 /// A stream of archive chunks. If the stream is cut short, the reader sees an error or finds no trailer.
 pub type BackupStream = mpsc::Receiver<io::Result<Vec<u8>>>;
 
-#[derive(Debug, thiserror::Error)]
-pub enum StartBackupError {
-    #[error(transparent)]
-    Refused(Refusal),
-    #[error(transparent)]
-    Run(#[from] RunError),
-}
-
 impl Node {
     /// Starts streaming a backup of the whole state, including everything committed before this call. Only one backup
     /// is streamed at a time.
-    pub async fn backup(&self, caller: Caller) -> Result<BackupStream, StartBackupError> {
+    pub async fn backup(&self, caller: Caller) -> Result<BackupStream, TaskError> {
         let Ok(permit) = self.inner.backup_permits.clone().try_acquire_owned() else {
             let text = text!(error_backup_node_already_in);
-            return Err(StartBackupError::Refused(Refusal::Conflict(text)));
+            return Err(TaskError::Refused(Refusal::Conflict(text)));
         };
-        self.run(TakeBackup, caller).await?.map_err(StartBackupError::Refused)?;
+        self.run(TakeBackup, caller).await?.map_err(TaskError::Refused)?;
         let state = self.store().barrier().await.map_err(RunError::from)?;
         let (keyring, now) = (self.keyring(), self.store().now());
         let (cluster, node) = (self.config().cluster.id.clone(), self.config().node.id);

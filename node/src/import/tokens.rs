@@ -9,7 +9,6 @@ use std::time::Duration;
 use tessera_core::decide::tokens::import::{
     AddedTokens, BatchReport, ImportBatch, ImportOutcome, RowReport, Rows,
 };
-use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::Caller;
 use tessera_core::import::detect::read_or_suggest_format;
 use tessera_core::import::format::{Format, Options};
@@ -22,7 +21,7 @@ use tokio::task::yield_now;
 use tokio::time::Instant;
 
 use crate::node::{Node, NotReady};
-use crate::request::RunError;
+use crate::request::{RunError, TaskError};
 
 /// Tokens per transaction. Small enough not to delay logins noticeably.
 const BATCH_SIZE: usize = 200;
@@ -89,17 +88,6 @@ impl Iterator for BatchDrain {
     }
 }
 
-/// An import ended early. Batches that were already reported are committed.
-#[derive(Debug, thiserror::Error)]
-pub enum ImportJobError {
-    /// The entire import was rejected.
-    #[error("{0}")]
-    Refused(Refusal),
-    /// The cluster failed to commit a batch in time.
-    #[error(transparent)]
-    Run(#[from] RunError),
-}
-
 /// Receives the report of each batch.
 pub type BatchCallback<'a> = &'a mut (dyn FnMut(Vec<RowReport>) + Send);
 
@@ -128,7 +116,7 @@ impl Node {
         job: &ImportJob,
         caller: &Caller,
         report: BatchCallback<'_>,
-    ) -> Result<(), ImportJobError> {
+    ) -> Result<(), TaskError> {
         let batches = job.rows.chunks(job.batch_size()).map(Rows::from);
         self.import_batches(job.request(true), batches, caller, report).await
     }
@@ -142,7 +130,7 @@ impl Node {
         job: ImportJob,
         caller: &Caller,
         report: BatchCallback<'_>,
-    ) -> Result<(), ImportJobError> {
+    ) -> Result<(), TaskError> {
         let (request, size) = (job.request(false), job.batch_size());
         self.import_batches(request, BatchDrain::new(job.rows, size), caller, report).await
     }
@@ -152,7 +140,7 @@ impl Node {
         &self,
         job: &ImportJob,
         caller: &Caller,
-    ) -> Result<Option<ImportError>, ImportJobError> {
+    ) -> Result<Option<ImportError>, TaskError> {
         let mut first = None;
         let mut on_batch = |reports: Vec<RowReport>| {
             for RowReport { line: place, outcome, .. } in reports {
@@ -171,7 +159,7 @@ impl Node {
         mut batches: impl Iterator<Item = Rows> + Send,
         caller: &Caller,
         report: BatchCallback<'_>,
-    ) -> Result<(), ImportJobError> {
+    ) -> Result<(), TaskError> {
         let mut added_earlier = Arc::new(AddedTokens::default());
         // A file without tokens still gets one batch, which checks the permission and the realm.
         let first = batches.next().unwrap_or_default();
@@ -196,11 +184,11 @@ impl Node {
         &self,
         request: ImportBatch,
         caller: &Caller,
-    ) -> Result<BatchReport, ImportJobError> {
+    ) -> Result<BatchReport, TaskError> {
         let deadline = Instant::now() + RETRY_TIMEOUT;
         loop {
             let problem = match self.run(request.clone(), caller.clone()).await {
-                Ok(outcome) => return outcome.map_err(ImportJobError::Refused),
+                Ok(outcome) => return outcome.map_err(TaskError::Refused),
                 Err(problem @ RunError::Defect(_)) => return Err(problem.into()),
                 Err(problem) => problem,
             };

@@ -1,7 +1,7 @@
 //! Why a request got no reply.
 
 use tessera_connectors::admission::Bottleneck;
-use tessera_core::decision::Defect;
+use tessera_core::decision::{Defect, Refusal};
 use tessera_core::named_enum;
 
 use crate::keys::entropy::NoEntropy;
@@ -22,6 +22,16 @@ pub enum RunError {
     /// An invariant was violated, or the request exceeded the limit on connector queries. Nothing was changed.
     #[error("internal error while processing the request")]
     Defect(#[source] RunDefect),
+}
+
+/// A backup or an import ended early. An import's batches that were already reported are committed.
+#[derive(Debug, thiserror::Error)]
+pub enum TaskError {
+    /// The entire task was rejected.
+    #[error("{0}")]
+    Refused(Refusal),
+    #[error(transparent)]
+    Run(#[from] RunError),
 }
 
 /// An internal error that prevented a decision.

@@ -15,8 +15,7 @@ use tessera_api_ops::doctor::warning_line;
 use tessera_core::decide::cluster::node_registry::{AuditClusterCommand, InviteNode};
 use tessera_core::decide::cluster::setup_issuers::keys_without_node;
 use tessera_core::secret::KeyId;
-use tessera_node::backup::StartBackupError;
-use tessera_node::{KeyStatus, MembershipState};
+use tessera_node::{KeyStatus, MembershipState, TaskError};
 use tessera_proto as proto;
 
 use crate::prelude::*;
@@ -192,7 +191,7 @@ pub(crate) const BACKUP: Doc =
 pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {
     match call.shared.node.backup(call.caller.clone()).await {
         Ok(stream) => Ok(Reply::from_receiver(ARCHIVE, stream)),
-        Err(StartBackupError::Refused(refusal)) => Err(Failure::Unaudited(refusal)),
-        Err(StartBackupError::Run(error)) => Err(Failure::Run(error)),
+        Err(TaskError::Refused(refusal)) => Err(Failure::Unaudited(refusal)),
+        Err(TaskError::Run(error)) => Err(Failure::Run(error)),
     }
 }

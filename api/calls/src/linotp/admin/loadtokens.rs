@@ -12,7 +12,7 @@ use tessera_api_ops::undo::{OPERATION, join_operation};
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::import::format::Format;
 use tessera_core::import::{ImportError, ImportProblem};
-use tessera_node::{ImportJob, ImportJobError};
+use tessera_node::{ImportJob, TaskError};
 
 use crate::prelude::*;
 
@@ -129,8 +129,8 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     }
     match summarize(&call, parsed_file, dry_run, permit).await {
         Ok(summary) => Ok(summary.reply(&form, dry_run)),
-        Err(ImportJobError::Refused(refusal)) => reject_import(&call, &form, without_code(refusal)?).await,
-        Err(ImportJobError::Run(problem)) => Ok(error::reply_for_run_error(&problem)),
+        Err(TaskError::Refused(refusal)) => reject_import(&call, &form, without_code(refusal)?).await,
+        Err(TaskError::Run(problem)) => Ok(error::reply_for_run_error(&problem)),
     }
 }
 
@@ -156,8 +156,8 @@ async fn first_row_error(
     }
     match call.shared.node.first_failure(job, &call.caller).await {
         Ok(found) => Ok(found.map(|problem| invalid_file(&problem))),
-        Err(ImportJobError::Refused(refusal)) => without_code(refusal).map(Some),
-        Err(ImportJobError::Run(problem)) => Err(problem.into()),
+        Err(TaskError::Refused(refusal)) => without_code(refusal).map(Some),
+        Err(TaskError::Run(problem)) => Err(problem.into()),
     }
 }
 

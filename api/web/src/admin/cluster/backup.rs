@@ -3,8 +3,9 @@
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
 use tessera_core::secret::constant_time_eq;
+use tessera_node::TaskError;
 use tessera_node::backup::container::PASSPHRASE_CHARACTERS_MIN;
-use tessera_node::backup::{self, BackupSecret, StartBackupError};
+use tessera_node::backup::{self, BackupSecret};
 
 use super::PAGE;
 use crate::admin::context::AdminContext;
@@ -60,8 +61,8 @@ pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
     } else {
         match call.shared.node.backup(call.caller.clone()).await {
             Ok(stream) => Ok(stream),
-            Err(StartBackupError::Refused(_)) => Err(say!(language, cluster_another_backup_in_progress)),
-            Err(StartBackupError::Run(error)) => return Err(error.into()),
+            Err(TaskError::Refused(_)) => Err(say!(language, cluster_another_backup_in_progress)),
+            Err(TaskError::Run(error)) => return Err(error.into()),
         }
     };
     let stream = match stream {

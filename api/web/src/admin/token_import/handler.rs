@@ -8,7 +8,7 @@ use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::import::ImportProblem;
 use tessera_core::import::detect::{detect_format, unsupported_export};
 use tessera_core::import::format::Format;
-use tessera_node::{ImportJobError, Node};
+use tessera_node::{Node, TaskError};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::problems::file_error;
@@ -52,8 +52,8 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     };
     match result {
         Ok(reply) => Ok(reply),
-        Err(ImportJobError::Run(problem)) => Err(problem.into()),
-        Err(ImportJobError::Refused(refusal)) => {
+        Err(TaskError::Run(problem)) => Err(problem.into()),
+        Err(TaskError::Refused(refusal)) => {
             let problem = call.page_request.language.localize(&(&refusal).into());
             if action == "import"
                 && let Err(failure @ Failure::Run(_)) = call.run(RejectedRequest::new(refusal)).await
@@ -154,7 +154,7 @@ async fn preview_import(
     call: &Call,
     parsed: ParsedFile,
     permit: OwnedSemaphorePermit,
-) -> Result<Preview, ImportJobError> {
+) -> Result<Preview, TaskError> {
     let has_owners = parsed.has_owners;
     let summary = token_import::summarize(call, parsed, true, permit).await?;
     let line_errors = skipped_lines(&summary);
@@ -164,11 +164,7 @@ async fn preview_import(
 }
 
 /// Imports the tokens. Streams one progress line per batch if requested; otherwise redirects to the result page.
-async fn import(
-    call: &Call,
-    parsed: ParsedFile,
-    permit: OwnedSemaphorePermit,
-) -> Result<Reply, ImportJobError> {
+async fn import(call: &Call, parsed: ParsedFile, permit: OwnedSemaphorePermit) -> Result<Reply, TaskError> {
     if call.params.text("report") == Some("lines") {
         return Ok(token_import::stream_progress(call, parsed, false, permit));
     }
