@@ -2,6 +2,7 @@
 
 #![expect(dead_code, reason = "only used for the schema")]
 
+use super::response::Challenge;
 use crate::prelude::*;
 
 /// A challenge, or the details of a result. Token types and upstream servers add further properties.
@@ -9,9 +10,9 @@ use crate::prelude::*;
 #[schemars(rename = "LoginDetail", extend("required" = []))]
 pub(super) struct DetailSchema {
     #[schemars(flatten)]
-    challenge: LoginChallenge,
+    challenge: Challenge<'static>,
     /// The challenges by serial number, if several tokens were challenged.
-    challenges: Members<LoginChallenge>,
+    challenges: Members<Challenge<'static>>,
     /// Why the login failed (`detail_on_fail`).
     error: String,
     /// A stable code for `error`.
@@ -26,19 +27,6 @@ pub(super) struct DetailSchema {
     serial: Option<String>,
     tokentype: Option<String>,
     is_linotp_admin: bool,
-}
-
-#[derive(JsonSchema)]
-struct LoginChallenge {
-    /// Identifies the challenge. Send it with the response.
-    transactionid: String,
-    /// Alias of `transactionid`.
-    transaction_id: String,
-    /// The prompt for the user.
-    message: String,
-    linotp_tokenserial: String,
-    linotp_tokentype: String,
-    linotp_tokendescription: String,
 }
 
 #[derive(JsonSchema)]

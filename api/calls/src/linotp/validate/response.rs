@@ -14,16 +14,21 @@ use crate::prelude::*;
 /// Clients match on this string.
 pub(super) const MULTIPLE_CHALLENGES: &str = "Multiple challenges submitted.";
 
-#[derive(Serialize)]
-struct Challenge<'a> {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LoginChallenge")]
+pub(super) struct Challenge<'a> {
+    /// Identifies the challenge. Send it with the response.
     transactionid: &'a str,
-    /// Alias for privacyIDEA clients.
+    // privacyIDEA's clients read this name.
+    /// Alias of `transactionid`.
     transaction_id: &'a str,
+    /// The prompt for the user.
     message: &'a str,
     linotp_tokenserial: &'a str,
     linotp_tokentype: &'a str,
     linotp_tokendescription: &'a str,
     #[serde(flatten)]
+    #[schemars(skip)]
     attributes: Members<Member<'a>>,
 }
 
