@@ -150,17 +150,22 @@ pub struct LostToken {
 }
 
 /// The parameters of an enrollment invitation.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, clap::Args)]
 pub struct InviteRequest {
     /// The user who will own the token.
+    #[command(flatten)]
     pub user: UserRef,
-    /// The token type; `totp` if `None`.
+    /// Token type.
+    #[arg(long = "type", value_name = "TYPE", value_parser = ["totp", "hmac", "fido2", "push", "qr"], default_value = "totp")]
     pub token_type: Option<String>,
-    /// The token's initial PIN.
+    /// Token PIN; if omitted, the user chooses one where a policy allows it.
+    #[arg(long)]
     pub pin: Option<Secret>,
-    /// A free-form description for the token.
+    /// Token description.
+    #[arg(long, value_name = "TEXT")]
     pub description: Option<String>,
     /// Whether the server sends the link to the owner's address.
+    #[arg(long = "print", action = clap::ArgAction::SetFalse, help = "Print the link instead of emailing it")]
     pub send: bool,
 }
 

@@ -35,7 +35,7 @@ pub(crate) enum Token {
     Init(Box<init::Init>),
     /// Send a user a link to enroll a token themselves.
     #[command(after_help = invite::EXAMPLES)]
-    Invite(invite::Invite),
+    Invite(tessera_client::InviteRequest),
     /// Import tokens from a vendor's file.
     ///
     /// A file may contain a million tokens and be up to 256 MiB, or a sixteenth of the node's memory if that is less.
@@ -247,7 +247,7 @@ impl Token {
     async fn run_as_administrator(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::Init(init) => init.run(client, format).await,
-            Self::Invite(invite) => invite.run(client, format).await,
+            Self::Invite(request) => invite::run(client, format, &request).await,
             Self::Import(import) => import.run(client, format).await,
             Self::Export(export) => export.run(client).await,
             Self::List(list) => list.run(client, format).await,
