@@ -61,9 +61,7 @@ pub use builder::ClientBuilder;
 pub use client::{Client, Method};
 pub use cluster::{Download, NodeHealth};
 pub use error::ClientError;
-pub use policy::{
-    DraftChange, ExplainedPolicy, Policy, PolicyAnswer, PolicyChange, PolicyFilter, PolicyQuestion,
-};
+pub use policy::{DraftChange, ExplainedPolicy, Policy, PolicyAnswer, PolicyChange, PolicyQuestion};
 pub use provider::{NewProvider, Provider, ProviderType};
 pub use realm::Realm;
 pub use resolver::{Resolver, ResolverCheck, ResolverDetail, ResolverReport, passwd_resolver_spec};

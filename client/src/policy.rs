@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use tessera_proto::{ExpectedLogin, Impact, PoliciesPreview};
+use tessera_proto::{ExpectedLogin, GetPolicy, Impact, PoliciesPreview};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -33,35 +33,22 @@ pub struct Policy {
     pub active: bool,
 }
 
-/// A policy filter. Empty fields match everything.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct PolicyFilter {
-    /// Names, separated by commas.
-    pub name: String,
-    /// Selects policies in this scope.
-    pub scope: String,
-    /// Selects policies that set this action.
-    pub action: String,
-    /// Selects the policies that best match this realm.
-    pub realm: String,
-    /// Selects policies that apply to this user or to all users.
-    pub user: String,
-    /// Includes inactive policies.
-    pub inactive: bool,
-}
-
-/// A hypothetical request to evaluate policies against.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+/// A hypothetical request to evaluate policies against. The user, realm and client may be empty.
+#[derive(Debug, Clone, PartialEq, Eq, Default, clap::Args)]
 pub struct PolicyQuestion {
-    /// The policy scope to evaluate.
-    pub scope: String,
-    /// The name of the action to look for.
+    /// Action to check.
     pub action: String,
-    /// The user, or empty.
+    /// Scope of the action.
+    #[arg(long)]
+    pub scope: String,
+    /// User or administrator making the request.
+    #[arg(id = "owner", long = "owner", visible_alias = "admin", value_name = "LOGIN", default_value = "")]
     pub user: String,
-    /// The realm, or empty.
+    /// Realm of the request.
+    #[arg(long, default_value = "")]
     pub realm: String,
-    /// The client's address, or empty.
+    /// Client address of the request, `nas:IDENTIFIER`, or both.
+    #[arg(long, default_value = "")]
     pub client: String,
 }
 
@@ -110,33 +97,28 @@ impl PolicyQuestion {
     }
 }
 
-impl PolicyFilter {
-    fn parameters(&self) -> Vec<(&str, &str)> {
-        let mut parameters = vec![
-            ("name", self.name.as_str()),
-            ("scope", &self.scope),
-            ("action", &self.action),
-            ("realm", &self.realm),
-            ("user", &self.user),
-        ];
-        if self.inactive {
-            parameters.push(("display_inactive", "1"));
-        }
-        parameters.retain(|(_, text)| !text.is_empty());
-        parameters
-    }
+fn filter_parameters(filter: &GetPolicy) -> Vec<(&str, &str)> {
+    let all = [
+        ("name", filter.name.as_deref()),
+        ("scope", filter.scope.as_deref()),
+        ("action", filter.action.as_deref()),
+        ("realm", filter.realm.as_deref()),
+        ("user", filter.user.as_deref()),
+        ("display_inactive", filter.include_inactive.then_some("1")),
+    ];
+    all.into_iter().filter_map(|(name, text)| Some((name, text.filter(|text| !text.is_empty())?))).collect()
 }
 
 impl Client {
     /// Lists policies, sorted by name (`/system/getPolicy`).
-    pub async fn list_policies(&self, filter: &PolicyFilter) -> Result<Vec<Policy>, ClientError> {
-        Ok(policies(self.get("/system/getPolicy", &filter.parameters()).await?.into_lenient()?))
+    pub async fn list_policies(&self, filter: &GetPolicy) -> Result<Vec<Policy>, ClientError> {
+        Ok(policies(self.get("/system/getPolicy", &filter_parameters(filter)).await?.into_lenient()?))
     }
 
     /// Exports policies in the format that [`Self::import_policies`] reads (`/system/getPolicy` with
     /// `export`).
-    pub async fn export_policies(&self, filter: &PolicyFilter) -> Result<String, ClientError> {
-        let mut parameters = filter.parameters();
+    pub async fn export_policies(&self, filter: &GetPolicy) -> Result<String, ClientError> {
+        let mut parameters = filter_parameters(filter);
         parameters.push(("export", "true"));
         self.fetch_text("/system/getPolicy", &parameters).await
     }

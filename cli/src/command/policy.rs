@@ -3,7 +3,7 @@
 mod lockout_warning;
 
 use tessera_client::{
-    DraftChange, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
+    DraftChange, GetPolicy, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyQuestion,
 };
 use tessera_core::import::FILE_BYTES_MAX;
 use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
@@ -17,7 +17,8 @@ use crate::{impact, input};
 #[derive(Debug, Subcommand)]
 pub(crate) enum Policy {
     /// List policies.
-    List(List),
+    #[command(mut_args(suggest_scopes))]
+    List(GetPolicy),
     /// Create or change a policy.
     ///
     /// An existing policy keeps what you omit. A new one needs `--scope` and `--action`, and applies to everyone.
@@ -57,32 +58,15 @@ pub(crate) enum Policy {
         The result shows whether a policy with the action applies, not whether that policy enables the \
         action."
     )]
-    Check(Check),
+    #[command(mut_args(suggest_scopes))]
+    Check(PolicyQuestion),
     /// Explain why each policy that contains the given action does or does not apply to a request.
     ///
     /// This also reports stored time windows that are impossible, such as hour 25. They never match.
     #[command(after_help = "Example:\n  tessera policy explain otppin --scope authentication \\\n    \
         --owner alice --realm demo --client 10.0.0.1")]
-    Explain(Check),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct List {
-    /// Filter by scope
-    #[arg(long, value_parser = SCOPES)]
-    scope: Option<String>,
-    /// Filter by action
-    #[arg(long)]
-    action: Option<String>,
-    /// Show only the policies that match this realm most specifically
-    #[arg(long)]
-    realm: Option<String>,
-    /// Show only policies for this user or for all users
-    #[arg(long, value_name = "LOGIN")]
-    owner: Option<String>,
-    /// Include inactive policies
-    #[arg(long)]
-    all: bool,
+    #[command(mut_args(suggest_scopes))]
+    Explain(PolicyQuestion),
 }
 
 #[derive(Args, Debug)]
@@ -164,39 +148,26 @@ pub(crate) struct Import {
     encoding: Option<String>,
 }
 
-#[derive(Args, Debug)]
-pub(crate) struct Check {
-    /// Action to check
-    action: String,
-    /// Scope of the action
-    #[arg(long, value_parser = SCOPES)]
-    scope: String,
-    /// User or administrator making the request
-    #[arg(long, visible_alias = "admin", value_name = "LOGIN", default_value = "")]
-    owner: String,
-    /// Realm of the request
-    #[arg(long, default_value = "")]
-    realm: String,
-    /// Client address of the request, `nas:IDENTIFIER`, or both
-    #[arg(long, default_value = "")]
-    client: String,
-}
-
 /// The value parser for `--scope`.
 const SCOPES: SuggestedValues = SuggestedValues(|| Scope::ALL.into_iter().map(Scope::name).collect());
+
+/// Unlike `mut_arg`, `mut_args` keeps the order of the options.
+fn suggest_scopes(option: clap::Arg) -> clap::Arg {
+    if option.get_id().as_str() == "scope" { option.value_parser(SCOPES) } else { option }
+}
 
 impl Policy {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let client = &client.strict();
         match self {
-            Self::List(list) => list.run(client, format).await,
+            Self::List(filter) => list(client, format, &filter).await,
             Self::Set(set) => set.run(client, format).await,
             Self::Show { name } => show(client, format, name).await,
             Self::Delete(delete) => delete.run(client, format).await,
             Self::Export(export) => export.run(client).await,
             Self::Import(import) => import.run(client, format).await,
-            Self::Check(check) => check.run(client, format).await,
-            Self::Explain(check) => check.explain(client, format).await,
+            Self::Check(query) => check(client, format, &query).await,
+            Self::Explain(query) => explain(client, format, &query).await,
         }
     }
 }
@@ -217,28 +188,17 @@ fn table(policies: &[PolicyEntry], format: Format) -> anyhow::Result<()> {
     output::list(format, &json!(policies), &head, rows)
 }
 
-impl List {
-    async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let realm = self.realm.clone();
-        let filter = PolicyFilter {
-            name: String::new(),
-            scope: self.scope.unwrap_or_default(),
-            action: self.action.unwrap_or_default(),
-            realm: self.realm.unwrap_or_default(),
-            user: self.owner.unwrap_or_default(),
-            inactive: self.all,
-        };
-        let policies = client.list_policies(&filter).await?;
-        if let (true, Some(name)) = (policies.is_empty(), realm) {
-            realm::ensure_exists(client, format, &name).await?;
-        }
-        table(&policies, format)
+async fn list(client: &Client, format: Format, filter: &GetPolicy) -> anyhow::Result<()> {
+    let policies = client.list_policies(filter).await?;
+    if let (true, Some(name)) = (policies.is_empty(), &filter.realm) {
+        realm::ensure_exists(client, format, name).await?;
     }
+    table(&policies, format)
 }
 
 impl Set {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let all = client.list_policies(&PolicyFilter { inactive: true, ..PolicyFilter::default() }).await;
+        let all = client.list_policies(&GetPolicy { include_inactive: true, ..GetPolicy::default() }).await;
         let existing = side_request::or_warn("compare with the existing policies", all);
         let stored = existing.iter().flatten().find(|stored| stored.name == self.name).cloned();
         if existing.is_some() && stored.is_none() && (self.scope.is_none() || self.action.is_none()) {
@@ -297,7 +257,7 @@ fn warn_about_authenticator_apps(name: &str, scope: &str, actions: &str) {
 }
 
 async fn show(client: &Client, format: Format, name: String) -> anyhow::Result<()> {
-    let filter = PolicyFilter { name: name.clone(), inactive: true, ..PolicyFilter::default() };
+    let filter = GetPolicy { name: Some(name.clone()), include_inactive: true, ..GetPolicy::default() };
     let policies = client.list_policies(&filter).await?;
     let policy = policies.iter().find(|policy| policy.name == name);
     let policy = policy.with_context(|| format!("policy {name} not found"))?;
@@ -342,7 +302,7 @@ impl Delete {
 
 impl Export {
     async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let filter = PolicyFilter { inactive: self.all, ..PolicyFilter::default() };
+        let filter = GetPolicy { include_inactive: self.all, ..GetPolicy::default() };
         let text = client.export_policies(&filter).await?;
         if let Some(file) = self.file {
             std::fs::write(&file, text).with_context(|| format!("cannot write {}", file.display()))?;
@@ -382,49 +342,35 @@ impl Import {
     }
 }
 
-impl Check {
-    fn into_query(self) -> PolicyQuestion {
-        PolicyQuestion {
-            scope: self.scope,
-            action: self.action,
-            user: self.owner,
-            realm: self.realm,
-            client: self.client,
-        }
+async fn explain(client: &Client, format: Format, query: &PolicyQuestion) -> anyhow::Result<()> {
+    let (explanations, logins) = client.explain_logins(query).await?;
+    if format == Format::Json {
+        return output::json(&json!(explanations));
     }
+    let rows = explanations
+        .iter()
+        .map(|entry| vec![entry.policy.name.clone(), entry.policy.action.clone(), entry.reason.clone()]);
+    output::table(&["NAME", "ACTION", "VERDICT"], rows);
+    let is_replaced = matches!(query.action.as_str(), "otppin" | "passthru" | "passOnNoToken" | "setrealm");
+    if is_replaced && logins.iter().any(|login| login.application.is_some()) {
+        output::note(&format!("{} counts only at applications of type linotp.", query.action));
+    }
+    let other = if logins.len() > 1 { "LinOTP's rules" } else { "login" };
+    for login in &logins {
+        output::note(&format!("{}: {}", login.application.as_deref().unwrap_or(other), login.message));
+    }
+    Ok(())
+}
 
-    async fn explain(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let query = self.into_query();
-        let (explanations, logins) = client.explain_logins(&query).await?;
-        if format == Format::Json {
-            return output::json(&json!(explanations));
-        }
-        let rows = explanations
-            .iter()
-            .map(|entry| vec![entry.policy.name.clone(), entry.policy.action.clone(), entry.reason.clone()]);
-        output::table(&["NAME", "ACTION", "VERDICT"], rows);
-        let is_replaced =
-            matches!(query.action.as_str(), "otppin" | "passthru" | "passOnNoToken" | "setrealm");
-        if is_replaced && logins.iter().any(|login| login.application.is_some()) {
-            output::note(&format!("{} counts only at applications of type linotp.", query.action));
-        }
-        let other = if logins.len() > 1 { "LinOTP's rules" } else { "login" };
-        for login in &logins {
-            output::note(&format!("{}: {}", login.application.as_deref().unwrap_or(other), login.message));
-        }
-        Ok(())
+async fn check(client: &Client, format: Format, query: &PolicyQuestion) -> anyhow::Result<()> {
+    let answer = client.check_policy(query).await?;
+    if format == Format::Json {
+        return output::json(&json!(answer));
     }
-
-    async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let answer = client.check_policy(&self.into_query()).await?;
-        if format == Format::Json {
-            return output::json(&json!(answer));
-        }
-        match (&answer.note, answer.policies.as_slice()) {
-            (Some(note), _) => output::line(note),
-            (None, []) => output::line("no policy applies"),
-            (None, policies) => table(policies, format)?,
-        }
-        Ok(())
+    match (&answer.note, answer.policies.as_slice()) {
+        (Some(note), _) => output::line(note),
+        (None, []) => output::line("no policy applies"),
+        (None, policies) => table(policies, format)?,
     }
+    Ok(())
 }

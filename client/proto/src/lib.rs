@@ -18,7 +18,7 @@
 //! `#[arg(skip)]`, because commands read it from a file. A field with the name of a global option, such as `url`, needs an `id`.
 //!
 //! LinOTP's and privacyIDEA's calls are not here: the client reads their replies with types of its own, because shared types would
-//! hide an incompatibility.
+//! hide an incompatibility. Only the filter [`GetPolicy`] is shared, and each side spells its parameters itself.
 //!
 //! A schema's name becomes a class in generated clients, so it never changes. `#[schemars(rename)]` keeps it where the Rust
 //! name differs.
@@ -38,6 +38,7 @@ mod leavers;
 pub mod migration;
 mod named_enum;
 mod operation;
+mod policy;
 mod radius;
 mod resolver;
 pub mod secret;
@@ -58,6 +59,7 @@ pub use error_kind::ErrorKind;
 pub use invitation::*;
 pub use leavers::*;
 pub use operation::{Operation, RequestClass, Route, Verb};
+pub use policy::*;
 pub use radius::*;
 pub use resolver::*;
 pub use secret::Secret;

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use tessera_client::{
-    AddAdmin, CheckRequest, ListAdmins, ListApplications, Method, OidcChange, Policy, PolicyFilter,
+    AddAdmin, CheckRequest, GetPolicy, ListAdmins, ListApplications, Method, OidcChange, Policy,
     RemoveApplication, RoleName, SetAdminPassword, SetApplication, SetSelfEnrollment,
 };
 use tessera_core::algo::HashAlgorithm;
@@ -118,7 +118,7 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
     post(client, "/system/setConfig", &[(BANNER_KEY, BANNER)]).await?;
     client.run(&SetSelfEnrollment { enabled: true, portal: false, url: Some(public_url(directory)) }).await?;
     // People trying the demo have no device for its tokens, but must still be able to sign in.
-    for policy in client.list_policies(&PolicyFilter::default()).await? {
+    for policy in client.list_policies(&GetPolicy::default()).await? {
         if policy.name.starts_with("self_enrollment") {
             let action = policy.action.replace("mfa_login", "mfa_login=false");
             client.set_policy(&Policy { action, realm: REALM.to_owned(), ..policy }, false).await?;

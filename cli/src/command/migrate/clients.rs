@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use tessera_client::{Application, ListApplications, Policy, PolicyFilter, SetApplication};
+use tessera_client::{Application, GetPolicy, ListApplications, Policy, SetApplication};
 use tessera_core::decide::system::self_enrollment::PORTAL_POLICY;
 use tessera_core::record::ApplicationKind;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
@@ -118,7 +118,7 @@ pub(super) async fn applications(client: &Client) -> anyhow::Result<Vec<Applicat
 
 /// Returns the policy as the first run leaves it: without the migrated realms, or inactive if there are no others.
 pub(super) async fn plan_portal(client: &Client, plan: &mut Plan) -> Result<Option<Policy>, ClientError> {
-    let mut policies = client.list_policies(&PolicyFilter::default()).await?.into_iter();
+    let mut policies = client.list_policies(&GetPolicy::default()).await?.into_iter();
     let Some(mut policy) = policies.find(|policy| policy.active && policy.name == PORTAL_POLICY) else {
         return Ok(None);
     };

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_client::migration::TokenChange;
-use tessera_client::{ListAdmins, Policy, PolicyFilter, ProviderType};
+use tessera_client::{GetPolicy, ListAdmins, Policy, ProviderType};
 use tessera_core::decide::migration::fields::Field;
 use tessera_core::policy::condition::user::with_resolver_renamed;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
@@ -137,7 +137,7 @@ async fn existing_items(client: &Client) -> anyhow::Result<BTreeSet<String>> {
     items.extend(
         client.run(&ListAdmins).await?.iter().map(|admin| item(Kind::Administrator, &admin.username)),
     );
-    let policies = client.list_policies(&PolicyFilter::default()).await?;
+    let policies = client.list_policies(&GetPolicy::default()).await?;
     items.extend(
         policies.iter().filter(|policy| policy.active).map(|policy| item(Kind::Policy, &policy.name)),
     );

@@ -9,7 +9,7 @@ use tessera_client::migration::{
     GetMigrationStatus, MigrateAdmins, MigratePolicies, MigrateTokens, MigrationOutcome, MigrationResult,
     RecordAuditExport,
 };
-use tessera_client::{Policy, PolicyFilter, ShowRequest};
+use tessera_client::{GetPolicy, Policy, ShowRequest};
 use tessera_core::record::CREDENTIAL_ID;
 use tessera_core::text::shell::shell_quote;
 use tessera_migrate::report::{Acceptance, Direction, Entry, Kind, Logins};
@@ -273,7 +273,7 @@ async fn try_configuration(
     conflicts::skip_existing(client, plan, earlier_runs).await?;
     let operator =
         client.session().context("a migration requires an administrator's login, not an API key")?.user;
-    let policies = client.list_policies(&PolicyFilter::default()).await?;
+    let policies = client.list_policies(&GetPolicy::default()).await?;
     report_passkey_origins(plan, &policies);
     plan.policies.keep_access(&operator, &policies, &mut plan.report);
     let changed = send_policies(client, plan, MigrationMode::Check).await?;

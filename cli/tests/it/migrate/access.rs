@@ -1,7 +1,7 @@
 //! Whom a migration admits: the old server's clients, and users to the portal.
 
 use serde_json::Value;
-use tessera_client::PolicyFilter;
+use tessera_client::GetPolicy;
 
 use super::fixture::{Migration, USUAL_LOSSES, left_out};
 
@@ -88,7 +88,7 @@ async fn the_clusters_own_realms_keep_their_portal() {
     let migration = on_new_cluster("linotp").await;
     migration.cluster.run_ok(&["realm", "set", "own", "--resolver=werkldap"]);
     migration.run();
-    let policies = migration.client.list_policies(&PolicyFilter::default()).await.unwrap();
+    let policies = migration.client.list_policies(&GetPolicy::default()).await.unwrap();
     let portal = policies.iter().find(|policy| policy.name == "self_enrollment_portal").unwrap();
     assert!(portal.active && portal.realm.contains("!kunden") && !portal.realm.contains("own"), "{portal:?}");
 }

@@ -2,6 +2,8 @@
 
 use std::cmp::Ordering;
 
+use tessera_proto::GetPolicy;
+
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, non_empty};
 use crate::decide::policy_lookup::{local_time, parse_simulated_client};
 use crate::decide::prelude::*;
@@ -12,23 +14,6 @@ use crate::policy::masking::masked;
 use crate::policy::query::{Lookup, Precedence};
 use crate::policy::{Identity, Subject};
 use crate::user::user_input::to_nfc;
-
-/// `system/getPolicy`: returns the policies that match all filters. Empty filters are ignored.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct GetPolicy {
-    /// `name`: exact names, separated by commas.
-    pub name: Option<String>,
-    /// Keeps the policies that match this realm most specifically.
-    pub realm: Option<String>,
-    /// `scope`: the exact scope.
-    pub scope: Option<String>,
-    /// `action`: policies with this action or `*`; anything after a `=` is ignored.
-    pub action: Option<String>,
-    /// Keeps the policies whose user field contains this exact name or `*`.
-    pub user: Option<String>,
-    /// `display_inactive`: includes inactive policies.
-    pub include_inactive: bool,
-}
 
 /// `system/policies_flexi`: lists the policies for a table, including inactive ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -77,34 +62,33 @@ pub struct GetPolicyDef {
     pub scope: Option<String>,
 }
 
-impl GetPolicy {
-    fn find(&self, cx: &mut Context<'_>) -> Vec<Arc<Policy>> {
-        let configuration = cx.view.configuration();
-        let names: Option<Vec<&str>> =
-            non_empty(self.name.as_deref()).map(|names| names.split(',').map(str::trim).collect());
-        let action = non_empty(self.action.as_deref())
-            .map(|action| action.split_once('=').map_or(action, |(name, _)| name).trim());
-        let realm = non_empty(self.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
-        let has_action = |policy: &Policy, action: &str| {
-            policy.parsed_actions().is_ok_and(|items| items.get(action).is_some() || items.has_wildcard())
-        };
-        let mut ranked: Vec<(Arc<Policy>, Option<Specificity>)> = Vec::new();
-        for policy in configuration.policies.iter() {
-            let rank = realm.as_deref().map(|realm| policy.realm().specificity(realm));
-            let passes = (self.include_inactive || policy.fields.active)
-                && names.as_ref().is_none_or(|names| names.contains(&policy.name.as_str()))
-                && non_empty(self.scope.as_deref()).is_none_or(|scope| *policy.fields.scope == *scope)
-                && action.is_none_or(|action| has_action(policy, action))
-                && rank != Some(None);
-            if passes {
-                ranked.push((masked(policy), rank.flatten()));
-            }
+/// The action filter also matches `*`, and ignores anything after a `=`.
+fn find(filter: &GetPolicy, cx: &mut Context<'_>) -> Vec<Arc<Policy>> {
+    let configuration = cx.view.configuration();
+    let names: Option<Vec<&str>> =
+        non_empty(filter.name.as_deref()).map(|names| names.split(',').map(str::trim).collect());
+    let action = non_empty(filter.action.as_deref())
+        .map(|action| action.split_once('=').map_or(action, |(name, _)| name).trim());
+    let realm = non_empty(filter.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
+    let has_action = |policy: &Policy, action: &str| {
+        policy.parsed_actions().is_ok_and(|items| items.get(action).is_some() || items.has_wildcard())
+    };
+    let mut ranked: Vec<(Arc<Policy>, Option<Specificity>)> = Vec::new();
+    for policy in configuration.policies.iter() {
+        let rank = realm.as_deref().map(|realm| policy.realm().specificity(realm));
+        let passes = (filter.include_inactive || policy.fields.active)
+            && names.as_ref().is_none_or(|names| names.contains(&policy.name.as_str()))
+            && non_empty(filter.scope.as_deref()).is_none_or(|scope| *policy.fields.scope == *scope)
+            && action.is_none_or(|action| has_action(policy, action))
+            && rank != Some(None);
+        if passes {
+            ranked.push((masked(policy), rank.flatten()));
         }
-        let max_rank = ranked.iter().map(|(_, rank)| *rank).max().flatten();
-        let matching = ranked.into_iter().filter(|(_, rank)| *rank == max_rank).map(|(policy, _)| policy);
-        let user = non_empty(self.user.as_deref()).map(str::trim);
-        matching.filter(|policy| user.is_none_or(|user| lists_user(&policy.fields.user, user))).collect()
     }
+    let max_rank = ranked.iter().map(|(_, rank)| *rank).max().flatten();
+    let matching = ranked.into_iter().filter(|(_, rank)| *rank == max_rank).map(|(policy, _)| policy);
+    let user = non_empty(filter.user.as_deref()).map(str::trim);
+    matching.filter(|policy| user.is_none_or(|user| lists_user(&policy.fields.user, user))).collect()
 }
 
 /// Returns true if a policy's user field contains exactly `user` or `*`.
@@ -125,7 +109,7 @@ impl Request for GetPolicy {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Arc<Policy>>, Stop> {
         cx.audit.success = true;
-        Ok(self.find(cx))
+        Ok(find(self, cx))
     }
 }
 
@@ -170,7 +154,7 @@ impl Request for ListPolicies {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Arc<Policy>>, Stop> {
-        let mut rows = GetPolicy { include_inactive: true, ..self.filter.clone() }.find(cx);
+        let mut rows = find(&GetPolicy { include_inactive: true, ..self.filter.clone() }, cx);
         rows.sort_by(|a, b| self.sort_by.compare(a, b));
         if self.descending {
             rows.reverse();
