@@ -7,7 +7,6 @@ use tessera_api_http::params::invalid_param;
 use tessera_api_http::request_id::is_safe_to_log;
 use tessera_core::decide::undo::filter::UndoFilter;
 use tessera_core::decision::Refusal;
-use tessera_core::time::UnixMillis;
 
 pub const LIST_ACTION: &str = "undo/list";
 pub const RESTORE_ACTION: &str = "undo/restore";
@@ -28,14 +27,13 @@ pub fn join_operation(call: &mut Call) -> Result<(), Refusal> {
     Ok(())
 }
 
+/// Drops the conditions that were left empty.
 #[must_use]
-pub fn filter(sent: tessera_proto::UndoFilter) -> UndoFilter {
+pub fn filter(sent: UndoFilter) -> UndoFilter {
     UndoFilter {
         operation: filled(sent.operation),
         administrator: filled(sent.administrator).map(|name| name.trim().to_owned()),
-        action: sent.change,
-        serial: filled(sent.serial).map(|serial| serial.as_str().into()),
-        since: sent.since.map(UnixMillis::from_seconds),
-        before: sent.before.map(UnixMillis::from_seconds),
+        serial: filled(sent.serial),
+        ..sent
     }
 }

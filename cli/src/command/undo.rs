@@ -139,7 +139,7 @@ impl Restore {
         let RestoreTokens { mut filter, dry_run, .. } = self.request;
         self.range.add_to(&mut filter)?;
         let is_range = filter.operation.is_none() && filter.serial.is_none();
-        if is_range && (filter.administrator.is_none() || filter.since.is_none()) {
+        if !filter.is_specific() {
             let text = "specify an operation, --serial, or --by and --since; see `tessera undo list`";
             return Err(usage(text));
         }

@@ -9,7 +9,7 @@ use crate::named_enum::choice_enum;
 use crate::operation::{Route, operation};
 
 /// Lists the token changes that are kept for undo, newest first.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, Args)]
 pub struct ListUndoOperations {
     #[serde(flatten)]
     #[command(flatten)]
@@ -24,7 +24,7 @@ operation!(ListUndoOperations, Route::get("/admin/undo/list").listing(), UndoOpe
 /// Undoes the changes to up to 100 tokens.
 ///
 /// Requires `operation`, `serial`, or `administrator` and `since`. Repeat the call until `next` is null.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, Args)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, Args)]
 pub struct RestoreTokens {
     #[serde(flatten)]
     #[command(flatten)]
@@ -42,7 +42,7 @@ operation!(RestoreTokens, Route::post("/admin/undo/restore").listing(), UndoBatc
 
 /// Selects the changes that meet all of the conditions that are set.
 // The server ignores empty parameters, so an unset shell variable would widen the selection.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, Args)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, Args)]
 pub struct UndoFilter {
     /// The ID of an operation, as printed by the command that made the changes.
     #[arg(value_parser = NonEmptyStringValueParser::new())]
@@ -62,6 +62,17 @@ pub struct UndoFilter {
     /// The exclusive end of the time range, in Unix seconds.
     #[arg(skip)]
     pub before: Option<u64>,
+}
+
+impl UndoFilter {
+    /// Returns true if the filter is specific enough for a restore. A broader one would also undo deliberate changes,
+    /// such as the disabling of a stolen token.
+    #[must_use]
+    pub const fn is_specific(&self) -> bool {
+        self.operation.is_some()
+            || self.serial.is_some()
+            || (self.administrator.is_some() && self.since.is_some())
+    }
 }
 
 choice_enum! {

@@ -80,7 +80,7 @@ fn undo_brings_back_a_replaced_seed_with_its_owner_and_counter() {
     assert!(check(&mut state, "bob", "two297272"));
 
     let filter =
-        UndoFilter { serial: Some("T1".into()), action: Some(UndoAction::Replace), ..UndoFilter::default() };
+        UndoFilter { serial: Some("T1".into()), change: Some(UndoAction::Replace), ..UndoFilter::default() };
     let restored = state.run(&RestoreTokens { filter, ..RestoreTokens::default() }).unwrap();
     assert_eq!(restored.tokens[0].skipped, None);
     assert!(!check(&mut state, "alice", "one755224") && check(&mut state, "alice", "one287082"));

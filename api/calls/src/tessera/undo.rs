@@ -2,22 +2,17 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::filled;
 use tessera_api_ops::undo::{LIST_ACTION, RESTORE_ACTION, filter};
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::undo::list::ListOperations;
 use tessera_core::decide::undo::outcome::SkipReason;
-use tessera_core::decide::undo::restore::RestoreTokens;
-use tessera_core::user::Serial;
 use tessera_proto as proto;
 
 pub(crate) async fn list(
     call: Call,
     request: proto::ListUndoOperations,
 ) -> Result<proto::UndoOperations, Failure> {
-    let limit = request.limit.unwrap_or(50);
-    let list =
-        call.run_as_action(LIST_ACTION, ListOperations { filter: filter(request.filter), limit }).await?;
+    let request = proto::ListUndoOperations { filter: filter(request.filter), ..request };
+    let list = call.run_as_action(LIST_ACTION, request).await?;
     let operations = list.operations.iter().map(|summary| proto::UndoOperation {
         id: summary.operation.id.to_string(),
         administrator: summary.operation.actor.to_string(),
@@ -36,16 +31,9 @@ pub(crate) async fn list(
 }
 
 pub(crate) async fn restore(call: Call, request: proto::RestoreTokens) -> Result<proto::UndoBatch, Failure> {
-    let request = RestoreTokens {
-        filter: filter(request.filter),
-        after: filled(request.after).as_deref().map(Serial::from),
-        dry_run: request.dry_run,
-    };
+    let request = proto::RestoreTokens { filter: filter(request.filter), ..request };
     let batch = call.run_as_action(RESTORE_ACTION, request).await?;
-    let mut value = proto::UndoBatch {
-        next: batch.next.as_ref().map(ToString::to_string),
-        ..proto::UndoBatch::default()
-    };
+    let mut value = proto::UndoBatch { next: batch.next, ..proto::UndoBatch::default() };
     for token in &batch.tokens {
         let serial = token.serial.as_str();
         if token.is_restored {

@@ -4,12 +4,11 @@ use std::time::Duration;
 
 use tessera_api_ops::undo::{self, LIST_ACTION, RESTORE_ACTION};
 use tessera_core::decide::undo::filter::UndoFilter;
-use tessera_core::decide::undo::list::{ListOperations, OperationList, OperationSummary};
+use tessera_core::decide::undo::list::{ListUndoOperations, OperationList, OperationSummary};
 use tessera_core::decide::undo::outcome::{SkipReason, TokenOutcome};
 use tessera_core::decide::undo::purge::PurgeDeleted;
 use tessera_core::decide::undo::restore::{RestoreTokens, RestoredBatch};
 use tessera_core::record::UndoAction;
-use tessera_core::user::Serial;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
@@ -26,11 +25,11 @@ const RESTORE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Reads the API's parameters, and the form's times.
 fn read_filter(params: &mut Params) -> Result<UndoFilter, Refusal> {
-    let filter = undo::filter(params.parse::<tessera_proto::RestoreTokens>()?.filter);
+    let filter = undo::filter(params.parse::<RestoreTokens>()?.filter);
     let time = |name| {
         let parse =
             |text| utc_seconds(text).ok_or_else(|| invalid_param(name, text!(token_expected_date_and_time)));
-        Ok::<_, Refusal>(params.non_empty(name).map(parse).transpose()?.map(UnixMillis::from_seconds))
+        params.non_empty(name).map(parse).transpose()
     };
     Ok(UndoFilter { since: filter.since.or(time("from")?), before: filter.before.or(time("to")?), ..filter })
 }
@@ -38,7 +37,7 @@ fn read_filter(params: &mut Params) -> Result<UndoFilter, Refusal> {
 pub(crate) async fn list(mut call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
     let filter = read_filter(&mut call.params)?;
-    let request = ListOperations { filter: filter.clone(), limit: LISTED_OPERATIONS_MAX };
+    let request = ListUndoOperations { filter: filter.clone(), limit: Some(LISTED_OPERATIONS_MAX) };
     let list = call.run_as_action(LIST_ACTION, request).await?;
 
     Ok(ctx.page_with_flash(&call, ctx.say(msg::common_recent_changes), &render_list(&ctx, &filter, &list)))
@@ -56,10 +55,11 @@ pub(crate) async fn review(mut call: Call) -> Result<Reply, Failure> {
         let report = task.await.map_err(|_| Failure::Run(RunError::Unavailable))??;
         return Ok(ctx.page(heading, &report.render(ctx.language, heading), None));
     }
-    let list = call.run_as_action(LIST_ACTION, ListOperations { filter: filter.clone(), limit: 1 }).await?;
+    let request = ListUndoOperations { filter: filter.clone(), limit: Some(1) };
+    let list = call.run_as_action(LIST_ACTION, request).await?;
     // Pin the selection, so that neither later changes nor a reload of the result undo more than the page shows.
     if let Some(newest) = list.operations.first().filter(|_| filter.is_specific()) {
-        filter.before = Some(UnixMillis::from_seconds(newest.at.seconds()).plus_seconds(1));
+        filter.before = Some(newest.at.seconds().saturating_add(1));
         if filter.since.is_none() {
             filter.operation = Some(newest.operation.id.to_string());
         }
@@ -99,10 +99,10 @@ fn parameters(filter: &UndoFilter) -> impl Iterator<Item = (&'static str, String
     let all = [
         ("operation", filter.operation.clone()),
         ("administrator", filter.administrator.clone()),
-        ("change", filter.action.map(|action| action.name().to_owned())),
-        ("serial", filter.serial.as_ref().map(Serial::to_string)),
-        ("since", filter.since.map(|at| at.seconds().to_string())),
-        ("before", filter.before.map(|at| at.seconds().to_string())),
+        ("change", filter.change.map(|action| action.name().to_owned())),
+        ("serial", filter.serial.clone()),
+        ("since", filter.since.map(|at| at.to_string())),
+        ("before", filter.before.map(|at| at.to_string())),
     ];
     all.into_iter().filter_map(|(name, value)| Some((name, value?)))
 }
@@ -186,7 +186,8 @@ fn retention(ctx: &AdminContext, list: &OperationList) -> Html {
 
 fn search_form(ctx: &AdminContext, filter: &UndoFilter) -> Html {
     let input = |name, label, kind, value: &str| field(name, label, "", None, &text(name, kind, value));
-    let time = |at: Option<UnixMillis>| at.map(|at| at.format("%FT%H:%M")).unwrap_or_default();
+    let time =
+        |at: Option<u64>| at.map(|at| UnixMillis::from_seconds(at).format("%FT%H:%M")).unwrap_or_default();
     let mut kinds = vec![("", ctx.say(msg::undo_any))];
     kinds.extend(UndoAction::ALL.map(|action| (action.name(), action_label(ctx.language, action))));
     html! {
@@ -196,10 +197,10 @@ fn search_form(ctx: &AdminContext, filter: &UndoFilter) -> Html {
                 p.soft { (ctx.say(msg::undo_undo_many_separate_changes)) }
                 div.undo-filter {
                     (input("administrator", ctx.say(msg::common_administrator), "text", filter.administrator.as_deref().unwrap_or_default()))
-                    (select_field("change", ctx.say(msg::undo_change), &kinds, filter.action.map_or("", UndoAction::name)))
+                    (select_field("change", ctx.say(msg::undo_change), &kinds, filter.change.map_or("", UndoAction::name)))
                     (input("from", ctx.say(msg::undo_from_utc), "datetime-local", &time(filter.since)))
                     (input("to", ctx.say(msg::undo_before_utc), "datetime-local", &time(filter.before)))
-                    (input("serial", ctx.say(msg::common_serial), "text", filter.serial.as_ref().map_or("", Serial::as_str)))
+                    (input("serial", ctx.say(msg::common_serial), "text", filter.serial.as_deref().unwrap_or_default()))
                 }
                 div.buttons { button.button { (ctx.say(msg::undo_find_changes)) } }
             }
@@ -211,7 +212,7 @@ fn row(ctx: &AdminContext, filter: &UndoFilter, summary: &OperationSummary) -> H
     let filter = UndoFilter {
         operation: Some(summary.operation.id.to_string()),
         administrator: Some(summary.operation.actor.to_string()),
-        action: Some(summary.action),
+        change: Some(summary.action),
         ..filter.clone()
     };
     html! {

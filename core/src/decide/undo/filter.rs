@@ -1,56 +1,37 @@
 //! Selects undo entries.
 
+pub use tessera_proto::UndoFilter;
+
 use crate::decide::prelude::*;
 use crate::decide::tokens::undo_journal;
 use crate::decision::facts::LongList;
-use crate::record::{UndoAction, UndoEntryV1};
+use crate::record::UndoEntryV1;
 
-/// An entry is selected if it meets all of the conditions that are set.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct UndoFilter {
-    pub operation: Option<String>,
-    /// The login of the administrator, or the name of the API key or job. Case is ignored.
-    pub administrator: Option<String>,
-    pub action: Option<UndoAction>,
-    pub serial: Option<Serial>,
-    pub since: Option<UnixMillis>,
-    /// The exclusive end of the time range.
-    pub before: Option<UnixMillis>,
+/// Checks all conditions but the serial. The case of an administrator's name is ignored.
+pub(super) fn is_selected(filter: &UndoFilter, entry: &UndoEntryV1, now: UnixMillis) -> bool {
+    let is_actor = |name: &str| name.to_lowercase() == entry.operation.actor.to_lowercase();
+    now < entry.expires_at
+        && filter.operation.as_deref().is_none_or(|id| *id == *entry.operation.id)
+        && filter.change.is_none_or(|action| action == entry.action)
+        && filter.since.is_none_or(|since| since <= entry.at.seconds())
+        && filter.before.is_none_or(|before| entry.at.seconds() < before)
+        && filter.administrator.as_deref().is_none_or(is_actor)
 }
 
-impl UndoFilter {
-    /// Returns true if the filter is specific enough for a restore. A broader one would also undo deliberate changes,
-    /// such as the disabling of a stolen token.
-    #[must_use]
-    pub const fn is_specific(&self) -> bool {
-        self.operation.is_some()
-            || self.serial.is_some()
-            || (self.administrator.is_some() && self.since.is_some())
+/// Returns the selected entries of the serials that follow `after`, without recording the reads.
+pub(super) fn selected_entries(
+    cx: &Context<'_>,
+    filter: &UndoFilter,
+    after: Option<&str>,
+) -> Result<impl Iterator<Item = Arc<UndoEntryV1>>, Stop> {
+    let serial = filter.serial.as_deref();
+    if serial.is_none() {
+        cx.acquire_permit(LongList::Tokens, None)?;
     }
-
-    pub(super) fn matches(&self, entry: &UndoEntryV1, now: UnixMillis) -> bool {
-        let is_actor = |name: &str| name.to_lowercase() == entry.operation.actor.to_lowercase();
-        now < entry.expires_at
-            && self.operation.as_deref().is_none_or(|id| *id == *entry.operation.id)
-            && self.action.is_none_or(|action| action == entry.action)
-            && self.since.is_none_or(|since| since <= entry.at)
-            && self.before.is_none_or(|before| entry.at < before)
-            && self.administrator.as_deref().is_none_or(is_actor)
-    }
-
-    /// Returns the selected entries of the serials that follow `after`, without recording the reads.
-    pub(super) fn entries(
-        &self,
-        cx: &Context<'_>,
-        after: Option<&Serial>,
-    ) -> Result<impl Iterator<Item = Arc<UndoEntryV1>>, Stop> {
-        if self.serial.is_none() {
-            cx.acquire_permit(LongList::Tokens, None)?;
-        }
-        let first = Serial::from("");
-        let from = self.serial.as_ref().max(after).unwrap_or(&first);
-        Ok(undo_journal::entries_from(cx.view.untracked_state(), from)
-            .take_while(|entry| self.serial.as_ref().is_none_or(|serial| *serial == entry.serial))
-            .filter(move |entry| after != Some(&entry.serial) && self.matches(entry, cx.facts.now)))
-    }
+    let from = Serial::from(serial.max(after).unwrap_or_default());
+    Ok(undo_journal::entries_from(cx.view.untracked_state(), &from)
+        .take_while(move |entry| serial.is_none_or(|serial| serial == entry.serial.as_str()))
+        .filter(move |entry| {
+            after != Some(entry.serial.as_str()) && is_selected(filter, entry, cx.facts.now)
+        }))
 }

@@ -2,7 +2,9 @@
 
 use std::cmp::Reverse;
 
-use super::filter::UndoFilter;
+pub use tessera_proto::ListUndoOperations;
+
+use super::filter::{UndoFilter, selected_entries};
 use super::permissions::Permissions;
 use crate::decide::enrollment::pending::is_pending;
 use crate::decide::prelude::*;
@@ -10,14 +12,9 @@ use crate::decide::rights::permission_denied;
 use crate::policy::catalogue::admin;
 use crate::record::{OperationV1, UndoAction, UndoEntryV1};
 
+const DEFAULT_LIMIT: usize = 50;
 const OPERATIONS_MAX: usize = 1000;
 const SAMPLE_SERIALS_MAX: usize = 3;
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ListOperations {
-    pub filter: UndoFilter,
-    pub limit: usize,
-}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OperationList {
@@ -50,7 +47,7 @@ fn group_of(entry: &UndoEntryV1) -> Group {
     (entry.operation.clone(), entry.action)
 }
 
-impl Request for ListOperations {
+impl Request for ListUndoOperations {
     type Reply = OperationList;
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -59,12 +56,13 @@ impl Request for ListOperations {
         if permissions.show.is_empty() && !permissions.may_undo_anything() {
             return Err(permission_denied(admin::SHOW.name, "any realm"));
         }
-        let newest = self.newest_groups(cx, &permissions)?;
+        let limit = self.limit.unwrap_or(DEFAULT_LIMIT).min(OPERATIONS_MAX);
+        let newest = newest_groups(visible_entries(cx, &self.filter, &permissions)?, limit);
         let (mut summaries, mut changes) = (BTreeMap::new(), 0);
-        self.visit(cx, &permissions, &mut |entry| {
+        for entry in visible_entries(cx, &self.filter, &permissions)? {
             changes += 1;
-            let group = group_of(entry);
-            let Some(&at) = newest.get(&group) else { return };
+            let group = group_of(&entry);
+            let Some(&at) = newest.get(&group) else { continue };
             let summary = summaries.entry(group).or_insert_with(|| OperationSummary {
                 operation: entry.operation.clone(),
                 action: entry.action,
@@ -78,7 +76,7 @@ impl Request for ListOperations {
             if summary.serials.len() < SAMPLE_SERIALS_MAX {
                 summary.serials.push(entry.serial.clone());
             }
-        })?;
+        }
         let mut operations: Vec<OperationSummary> = summaries.into_values().collect();
         operations.sort_by_key(|summary| Reverse(summary.at));
         let configuration = cx.view.configuration();
@@ -90,45 +88,37 @@ impl Request for ListOperations {
     }
 }
 
-impl ListOperations {
-    fn visit(
-        &self,
-        cx: &Context<'_>,
-        permissions: &Permissions,
-        visit: &mut dyn FnMut(&UndoEntryV1),
-    ) -> Result<(), Stop> {
-        // The entry of an invitation only serves a warning.
-        for entry in self.filter.entries(cx, None)? {
-            if permissions.may_see(&entry) && !is_pending(&entry.token) {
-                visit(&entry);
-            }
-        }
-        Ok(())
-    }
+fn visible_entries(
+    cx: &Context<'_>,
+    filter: &UndoFilter,
+    permissions: &Permissions,
+) -> Result<impl Iterator<Item = Arc<UndoEntryV1>>, Stop> {
+    // The entry of an invitation only serves a warning.
+    Ok(selected_entries(cx, filter, None)?
+        .filter(move |entry| permissions.may_see(entry) && !is_pending(&entry.token)))
+}
 
-    /// Finds the groups to list. This separate pass bounds the memory when every change is an operation of its own.
-    fn newest_groups(
-        &self,
-        cx: &Context<'_>,
-        permissions: &Permissions,
-    ) -> Result<BTreeMap<Group, UnixMillis>, Stop> {
-        let mut times: BTreeMap<Group, UnixMillis> = BTreeMap::new();
-        let mut by_time = BTreeSet::new();
-        self.visit(cx, permissions, &mut |entry| {
-            let group = group_of(entry);
-            if times.get(&group).is_some_and(|known| *known >= entry.at) {
-                return;
-            }
-            if let Some(earlier) = times.insert(group.clone(), entry.at) {
-                by_time.remove(&(earlier, group.clone()));
-            }
-            by_time.insert((entry.at, group));
-            if by_time.len() > self.limit.min(OPERATIONS_MAX)
-                && let Some((_, oldest)) = by_time.pop_first()
-            {
-                times.remove(&oldest);
-            }
-        })?;
-        Ok(times)
+/// Finds the groups to list. This separate pass bounds the memory when every change is an operation of its own.
+fn newest_groups(
+    entries: impl Iterator<Item = Arc<UndoEntryV1>>,
+    limit: usize,
+) -> BTreeMap<Group, UnixMillis> {
+    let mut times: BTreeMap<Group, UnixMillis> = BTreeMap::new();
+    let mut by_time = BTreeSet::new();
+    for entry in entries {
+        let group = group_of(&entry);
+        if times.get(&group).is_some_and(|known| *known >= entry.at) {
+            continue;
+        }
+        if let Some(earlier) = times.insert(group.clone(), entry.at) {
+            by_time.remove(&(earlier, group.clone()));
+        }
+        by_time.insert((entry.at, group));
+        if by_time.len() > limit
+            && let Some((_, oldest)) = by_time.pop_first()
+        {
+            times.remove(&oldest);
+        }
     }
+    times
 }

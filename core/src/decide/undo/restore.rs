@@ -1,7 +1,9 @@
 //! `undo/restore`: undoes the selected changes, one batch of tokens per transaction.
 
+pub use tessera_proto::RestoreTokens;
+
 use super::eligibility::Eligibility;
-use super::filter::UndoFilter;
+use super::filter::{UndoFilter, is_selected, selected_entries};
 use super::outcome::{SkipReason, TokenOutcome};
 use super::permissions::Permissions;
 use crate::audit::AuditRowV1;
@@ -23,18 +25,10 @@ use crate::record::{UndoAction, UndoEntryV1, UndoStatus};
 const BATCH_SIZE: usize = 100;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RestoreTokens {
-    pub filter: UndoFilter,
-    /// [`RestoredBatch::next`] of the previous batch.
-    pub after: Option<Serial>,
-    pub dry_run: bool,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RestoredBatch {
     pub tokens: Vec<TokenOutcome>,
     /// Where to continue, if there are more tokens.
-    pub next: Option<Serial>,
+    pub next: Option<String>,
 }
 
 #[derive(Default)]
@@ -58,13 +52,13 @@ impl Request for RestoreTokens {
         if !self.filter.is_specific() {
             return Err(Refusal::Usage("operation, serial, or administrator and since").into());
         }
-        let batch = self.next_batch(cx, &permissions)?;
+        let batch = next_batch(cx, self, &permissions)?;
         let logins = logins_of(cx, &batch.former_owners)?;
         let mut eligibility = Eligibility::load(cx, &permissions, &batch.serials, &batch.former_owners)?;
         cx.intent = Intent::Undo;
         let mut tokens = Vec::new();
         for serial in &batch.serials {
-            tokens.extend(self.restore_token(cx, &mut eligibility, serial, &logins)?);
+            tokens.extend(restore_token(cx, &self.filter, &mut eligibility, serial, &logins)?);
         }
         let count = |reason| tokens.iter().filter(|token| token.skipped == reason).count();
         let restored = tokens.iter().filter(|token| token.is_restored).count();
@@ -75,73 +69,70 @@ impl Request for RestoreTokens {
             cx.discard_changes();
             cx.skip_commit();
         }
-        Ok(RestoredBatch { tokens, next: batch.serials.last().filter(|_| batch.has_more).cloned() })
+        Ok(RestoredBatch {
+            tokens,
+            next: batch.serials.last().filter(|_| batch.has_more).map(Serial::to_string),
+        })
     }
 }
 
-impl RestoreTokens {
-    fn next_batch(&self, cx: &Context<'_>, permissions: &Permissions) -> Result<Batch, Stop> {
-        let (mut batch, mut bytes) = (Batch::default(), 0);
-        for entry in self.filter.entries(cx, self.after.as_ref())?.filter(|entry| permissions.may_see(entry))
-        {
-            let is_full = batch.serials.len() == BATCH_SIZE || bytes > BYTES_PER_TRANSACTION_MAX;
-            if is_full && !batch.serials.contains(&entry.serial) {
-                batch.has_more = true;
-                break;
-            }
-            bytes += estimated_bytes(&entry.token);
-            batch.serials.insert(entry.serial.clone());
-            batch.former_owners.extend(entry.token.owner.clone());
+fn next_batch(cx: &Context<'_>, request: &RestoreTokens, permissions: &Permissions) -> Result<Batch, Stop> {
+    let (mut batch, mut bytes) = (Batch::default(), 0);
+    let entries = selected_entries(cx, &request.filter, request.after.as_deref())?;
+    for entry in entries.filter(|entry| permissions.may_see(entry)) {
+        let is_full = batch.serials.len() == BATCH_SIZE || bytes > BYTES_PER_TRANSACTION_MAX;
+        if is_full && !batch.serials.contains(&entry.serial) {
+            batch.has_more = true;
+            break;
         }
-        Ok(batch)
+        bytes += estimated_bytes(&entry.token);
+        batch.serials.insert(entry.serial.clone());
+        batch.former_owners.extend(entry.token.owner.clone());
     }
+    Ok(batch)
+}
 
-    /// Undoes a token's selected changes, newest first, and stops at the first one that cannot be undone.
-    fn restore_token(
-        &self,
-        cx: &mut Context<'_>,
-        eligibility: &mut Eligibility<'_>,
-        serial: &Serial,
-        logins: &BTreeMap<Owner, String>,
-    ) -> Result<Option<TokenOutcome>, Stop> {
-        // A serial alone means the last change. The one before may have disabled the token for a good reason.
-        let is_single_step = self.filter.operation.is_none() && self.filter.since.is_none();
-        let (mut entries, before) = (entries_of(cx, serial), cx.view.token(serial));
-        let (mut outcome, mut obstacle, mut is_blocked) = (None, None, false);
-        while let Some(entry) = entries.pop() {
-            if entry.status == UndoStatus::Superseded {
-                obstacle = Some(SkipReason::Changed);
-            }
-            if !self.filter.matches(&entry, cx.facts.now) || !eligibility.permissions.may_see(&entry) {
-                obstacle = obstacle.or(Some(SkipReason::LaterChange));
-                continue;
-            }
-            if is_pending(&entry.token) {
-                obstacle = Some(SkipReason::InvitationRevoked);
-            } else if obstacle.is_none() {
-                obstacle = undo(cx, eligibility, &entry, &entries)?;
-            }
-            is_blocked |= entry.status == UndoStatus::OwnerBlocked;
-            let was_disabled = entry.action == UndoAction::Disable && !entry.token.active;
-            let skipped = obstacle
-                .or(is_blocked.then_some(SkipReason::OwnerBlocked))
-                .or(was_disabled.then_some(SkipReason::AlreadyDisabled));
-            let owner = entry.token.owner.as_ref().and_then(|owner| logins.get(owner)).cloned();
-            let is_restored = skipped.is_none() || (obstacle.is_none() && cx.view.token(serial) != before);
-            let result = TokenOutcome {
-                serial: serial.clone(),
-                owner: owner.unwrap_or_default(),
-                skipped,
-                is_restored,
-            };
-            cx.rows.push(AuditRowV1 { success: obstacle.is_none(), ..audit_row(&entry, &result) });
-            outcome = Some(result);
-            if obstacle.is_some() || is_single_step {
-                break;
-            }
+/// Undoes a token's selected changes, newest first, and stops at the first one that cannot be undone.
+fn restore_token(
+    cx: &mut Context<'_>,
+    filter: &UndoFilter,
+    eligibility: &mut Eligibility<'_>,
+    serial: &Serial,
+    logins: &BTreeMap<Owner, String>,
+) -> Result<Option<TokenOutcome>, Stop> {
+    // A serial alone means the last change. The one before may have disabled the token for a good reason.
+    let is_single_step = filter.operation.is_none() && filter.since.is_none();
+    let (mut entries, before) = (entries_of(cx, serial), cx.view.token(serial));
+    let (mut outcome, mut obstacle, mut is_blocked) = (None, None, false);
+    while let Some(entry) = entries.pop() {
+        if entry.status == UndoStatus::Superseded {
+            obstacle = Some(SkipReason::Changed);
         }
-        Ok(outcome)
+        if !is_selected(filter, &entry, cx.facts.now) || !eligibility.permissions.may_see(&entry) {
+            obstacle = obstacle.or(Some(SkipReason::LaterChange));
+            continue;
+        }
+        if is_pending(&entry.token) {
+            obstacle = Some(SkipReason::InvitationRevoked);
+        } else if obstacle.is_none() {
+            obstacle = undo(cx, eligibility, &entry, &entries)?;
+        }
+        is_blocked |= entry.status == UndoStatus::OwnerBlocked;
+        let was_disabled = entry.action == UndoAction::Disable && !entry.token.active;
+        let skipped = obstacle
+            .or(is_blocked.then_some(SkipReason::OwnerBlocked))
+            .or(was_disabled.then_some(SkipReason::AlreadyDisabled));
+        let owner = entry.token.owner.as_ref().and_then(|owner| logins.get(owner)).cloned();
+        let is_restored = skipped.is_none() || (obstacle.is_none() && cx.view.token(serial) != before);
+        let result =
+            TokenOutcome { serial: serial.clone(), owner: owner.unwrap_or_default(), skipped, is_restored };
+        cx.rows.push(AuditRowV1 { success: obstacle.is_none(), ..audit_row(&entry, &result) });
+        outcome = Some(result);
+        if obstacle.is_some() || is_single_step {
+            break;
+        }
     }
+    Ok(outcome)
 }
 
 /// Undoes a token's newest change, or returns the reason why it must stay.

@@ -13,7 +13,7 @@ use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 use tessera_core::decide::undo::filter::UndoFilter;
-use tessera_core::decide::undo::list::{ListOperations, OperationList};
+use tessera_core::decide::undo::list::{ListUndoOperations, OperationList};
 use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{IndexKey, Key};
@@ -78,7 +78,7 @@ impl Site {
     }
 
     fn operations(&mut self, limit: usize) -> OperationList {
-        self.state.run(&ListOperations { limit, ..ListOperations::default() }).unwrap()
+        self.state.run(&ListUndoOperations { limit: Some(limit), ..ListUndoOperations::default() }).unwrap()
     }
 
     fn undo_keys(&self) -> Vec<Key> {
@@ -188,7 +188,7 @@ cases! {
         let before = site.state.token("H1");
         site.as_admin("script").run_in("early", &disable("H2"));
         site.wait(1);
-        let since = Some(site.state.now);
+        let since = Some(site.state.now.seconds());
         site.run_in("1", &disable("H1"));
         site.run_in("2", &disable("H1"));
         site.run_in("3", &unassign("H1"));
@@ -197,7 +197,7 @@ cases! {
         site.wait(1);
         site.as_admin("script").run_in("late", &disable("H4"));
 
-        let filter = UndoFilter { since, before: Some(site.state.now), ..UndoFilter::default() };
+        let filter = UndoFilter { since, before: Some(site.state.now.seconds()), ..UndoFilter::default() };
         let by_anyone = RestoreTokens { filter: filter.clone(), ..RestoreTokens::default() };
         assert!(matches!(site.state.run(&by_anyone), Err(Refusal::Usage(_))));
         assert_eq!(site.undo_selected(UndoFilter { administrator: some_string("Script"), ..filter }), ["restored"]);
