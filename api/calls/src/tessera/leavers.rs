@@ -1,7 +1,7 @@
 //! `/system/leavers`: the job that retires orphaned and unused tokens.
 
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::leavers::schedule::{AuthorizePlan, RequestRun, ShowStatus};
+use tessera_core::decide::leavers::schedule::{GetLeaversStatus, PlanLeavers, RequestRun};
 use tessera_core::record::{DirectoryProblem, PlanId};
 use tessera_core::resolver::resolver_name::name_of;
 use tessera_core::user::ResolverSpec;
@@ -13,8 +13,8 @@ fn skipped(spec: &ResolverSpec, problem: DirectoryProblem) -> proto::SkippedReso
     proto::SkippedResolver { resolver: name_of(spec).to_owned(), problem: problem.name().to_owned() }
 }
 
-pub(crate) async fn status(call: Call, _: proto::GetLeaversStatus) -> Result<proto::LeaversStatus, Failure> {
-    let (enabled, job) = call.run(ShowStatus).await?;
+pub(crate) async fn status(call: Call, _: GetLeaversStatus) -> Result<proto::LeaversStatus, Failure> {
+    let (enabled, job) = call.run(GetLeaversStatus).await?;
     let last_run = job.last_run.as_ref().map(|run| proto::LeaversRun {
         finished: timestamp(run.at),
         halted: run.is_halted,
@@ -32,8 +32,8 @@ pub(crate) async fn status(call: Call, _: proto::GetLeaversStatus) -> Result<pro
     Ok(proto::LeaversStatus { enabled, pending: job.requested_at.is_some(), recording_since, last_run })
 }
 
-pub(crate) async fn plan(call: Call, _: proto::PlanLeavers) -> Result<proto::LeaversPlan, Failure> {
-    call.run(AuthorizePlan).await?;
+pub(crate) async fn plan(call: Call, _: PlanLeavers) -> Result<proto::LeaversPlan, Failure> {
+    call.run(PlanLeavers).await?;
     let plan = call.shared.node.plan_leavers(None).await??;
     let changes = plan.changes.iter().map(|change| proto::LeaverChange {
         serial: change.token.serial.to_string(),

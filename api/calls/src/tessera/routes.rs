@@ -85,7 +85,7 @@ fn users(table: RouteTable) -> RouteTable {
         .operation(ADMIN_CHECKED_IN_HANDLER, undo::list)
         .operation(ADMIN_CHECKED_IN_HANDLER, undo::restore)
         .operation(ADMIN_CHECKED_IN_HANDLER, confirm::<proto::PurgeToken>)
-        .operation(ADMIN_CHECKED_IN_HANDLER, users::list_groups)
+        .operation(ADMIN_CHECKED_IN_HANDLER, run::<proto::ListGroups>)
         .operation_at(proto::ListUserStatus::ROUTE, ADMIN_CHECKED_IN_HANDLER, LIST_OR_CSV, users::list_status)
         .operation(ADMIN_CHECKED_IN_HANDLER, invitations::list)
         .operation(ADMIN_CHECKED_IN_HANDLER, invitations::show)

@@ -13,13 +13,11 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::dry_run::{Outcome, Rejection};
 use tessera_core::decide::person::PersonStatus;
 use tessera_core::decide::protection::spraying::UNBLOCK_ACTION;
-use tessera_core::decide::rollout::group_list::ListGroups;
 use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
 use tessera_core::decide::system::blocked_sources::ListBlockedSources;
 use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decide::user_status::UserStatus;
 use tessera_core::decide::users::block_user::SetBlocked;
-use tessera_core::resolver::roster::Freshness;
 use tessera_node::audit::CheckedAuditRow;
 use tessera_proto as proto;
 use tessera_texts::Language;
@@ -63,24 +61,6 @@ fn user_with_status(row: &UserRow) -> proto::UserWithStatus {
         methods: methods(row).into_iter().map(str::to_owned).collect(),
         last_login: row.last_login.map(timestamp),
     }
-}
-
-pub(crate) async fn list_groups(call: Call, request: proto::ListGroups) -> Result<proto::GroupList, Failure> {
-    let realm = request.realm.unwrap_or_default();
-    let freshness = if request.refresh { Freshness::Current } else { Freshness::Cached };
-    let list = call.run(ListGroups { realm, freshness }).await?;
-    let groups = list.groups.iter().map(|listed| proto::DirectoryGroup {
-        name: listed.group.name.to_string(),
-        resolver: listed.group.resolver.to_string(),
-        id: listed.group.id.to_string(),
-        full_name: listed.full_name.to_string(),
-        members: listed.members,
-    });
-    Ok(proto::GroupList {
-        groups: groups.collect(),
-        unavailable_resolvers: list.unavailable_resolvers.iter().map(ToString::to_string).collect(),
-        truncated_resolvers: list.truncated_resolvers.iter().map(ToString::to_string).collect(),
-    })
 }
 
 pub(crate) async fn block(call: Call, request: proto::BlockUser) -> Result<proto::UserBlock, Failure> {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tessera_core::decide::leavers::plan::Plan;
 use tessera_core::decide::leavers::rules::{Change, Step};
-use tessera_core::decide::leavers::schedule::{AuthorizePlan, RequestRun, ShowStatus};
+use tessera_core::decide::leavers::schedule::{GetLeaversStatus, PlanLeavers, RequestRun};
 use tessera_core::record::{LeaverReason, LeaversRunV1, PlanId};
 use tessera_core::resolver::resolver_name::name_of;
 
@@ -24,8 +24,8 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         return run(&call).await;
     }
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
-    call.run_as_action("system/leavers/plan", AuthorizePlan).await?;
-    let (runs_daily, job) = call.run_as_action("system/leavers/status", ShowStatus).await?;
+    call.run_as_action("system/leavers/plan", PlanLeavers).await?;
+    let (runs_daily, job) = call.run_as_action("system/leavers/status", GetLeaversStatus).await?;
     let plan = match job.requested_at {
         Some(_) => None,
         None => Some(call.shared.node.plan_leavers(None).await??),

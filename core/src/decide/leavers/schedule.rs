@@ -1,5 +1,7 @@
 //! When the job runs, who may start it, and the report of its last run.
 
+pub use tessera_proto::{GetLeaversStatus, PlanLeavers};
+
 use crate::decide::prelude::*;
 use crate::decide::rights::{GrantedRealms, granted_realms, require_all_rights};
 use crate::decide::usage::idle::job_state;
@@ -56,10 +58,7 @@ impl Request for TrackRecording {
 }
 
 /// Returns whether the job runs daily, and its state.
-#[derive(Clone, Copy, Debug)]
-pub struct ShowStatus;
-
-impl Request for ShowStatus {
+impl Request for GetLeaversStatus {
     type Reply = (bool, Arc<LeaversV1>);
 
     const NEEDS_READ_BARRIER: bool = true;
@@ -72,10 +71,7 @@ impl Request for ShowStatus {
 }
 
 /// Checks that the caller may see a plan, which names tokens and users of all realms.
-#[derive(Clone, Copy, Debug)]
-pub struct AuthorizePlan;
-
-impl Request for AuthorizePlan {
+impl Request for PlanLeavers {
     type Reply = ();
 
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);

@@ -1,32 +1,44 @@
 //! Lists the groups of the realms whose users the caller may see.
 
+use tessera_proto::{self as proto, ListGroups};
+
 use super::user_list::UserFilter;
 use crate::decide::directory::groups::{self, GroupList};
 use crate::decide::prelude::*;
 use crate::resolver::roster::Freshness;
 
-/// `admin/grouplist`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ListGroups {
-    /// Empty for all realms.
-    pub realm: String,
-    pub freshness: Freshness,
+/// `realm` is empty for all realms.
+fn list(cx: &mut Context<'_>, realm: &str, freshness: Freshness) -> Result<GroupList, Stop> {
+    let names = UserFilter { realm: realm.to_owned(), ..UserFilter::default() }.realms(cx)?;
+    let configuration = cx.view.configuration();
+    let realms = names.iter().filter_map(|name| configuration.realms.get(name));
+    let specs: BTreeSet<_> = realms.flat_map(|realm| realm.resolvers.iter().cloned()).collect();
+    let list = groups::list(cx, &Vec::from_iter(specs), freshness)?;
+    cx.audit.success = true;
+    Ok(list)
 }
 
 impl Request for ListGroups {
-    type Reply = GroupList;
+    type Reply = proto::GroupList;
 
     const NEEDS_READ_BARRIER: bool = true;
     const NEEDS_LONG_TIMEOUT: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<GroupList, Stop> {
-        let names = UserFilter { realm: self.realm.clone(), ..UserFilter::default() }.realms(cx)?;
-        let configuration = cx.view.configuration();
-        let realms = names.iter().filter_map(|name| configuration.realms.get(name));
-        let specs: BTreeSet<_> = realms.flat_map(|realm| realm.resolvers.iter().cloned()).collect();
-        let list = groups::list(cx, &Vec::from_iter(specs), self.freshness)?;
-        cx.audit.success = true;
-        Ok(list)
+    fn decide(&self, cx: &mut Context<'_>) -> Result<proto::GroupList, Stop> {
+        let freshness = if self.refresh { Freshness::Current } else { Freshness::Cached };
+        let list = list(cx, self.realm.as_deref().unwrap_or_default(), freshness)?;
+        let groups = list.groups.iter().map(|listed| proto::DirectoryGroup {
+            name: listed.group.name.to_string(),
+            resolver: listed.group.resolver.to_string(),
+            id: listed.group.id.to_string(),
+            full_name: listed.full_name.to_string(),
+            members: listed.members,
+        });
+        Ok(proto::GroupList {
+            groups: groups.collect(),
+            unavailable_resolvers: list.unavailable_resolvers.iter().map(ToString::to_string).collect(),
+            truncated_resolvers: list.truncated_resolvers.iter().map(ToString::to_string).collect(),
+        })
     }
 }
 
@@ -43,6 +55,6 @@ impl Request for SuggestGroups {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<GroupList, Stop> {
-        ListGroups { realm: self.realm.clone(), freshness: Freshness::BestEffort }.decide(cx)
+        list(cx, &self.realm, Freshness::BestEffort)
     }
 }
