@@ -59,7 +59,7 @@ fn user(login: &str) -> Holder {
 }
 
 fn remove_admin(state: &mut TestState, login: &str) -> Result<(), Refusal> {
-    state.run(&RemoveAdmin { login: Some(login.into()) })
+    state.run(&RemoveAdmin { username: login.into() })
 }
 
 /// Deletes the directory user `old`, and adds one with this login and ID.
@@ -243,7 +243,7 @@ fn invalid_assignments_change_nothing() {
 fn the_last_local_owner_stays() {
     let mut state = cluster();
     add(&mut state, "helen", role("helpdesk", "*")).unwrap();
-    let remove_admin = RemoveAdmin { login: Some("admin".into()) };
+    let remove_admin = RemoveAdmin { username: "admin".into() };
     assert_fails(state.run(&remove_admin), "last local Owner");
     assert_fails(
         state.run(&RemoveRole { holder: (&Holder::Local("admin".into())).into() }),

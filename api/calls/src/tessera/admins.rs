@@ -3,9 +3,7 @@
 //! Requires a session with permission to read or write the system configuration. API keys are not accepted.
 
 use tessera_core::decide::admins::api_key::ListApiKeys;
-use tessera_core::decide::admins::local_accounts::{
-    AddAdmin, AddAdminWithRole, ListAdmins, RemoveAdmin, SetAdminPassword,
-};
+use tessera_core::decide::admins::local_accounts::{AddAdmin, AddAdminWithRole};
 use tessera_core::decide::admins::roles::{
     HolderStatus, ListRoles, RoleEntry, RoleHolder, RoleParams, SetRole,
 };
@@ -16,11 +14,6 @@ use tessera_proto as proto;
 use crate::linotp::admin::init::token_link;
 use crate::prelude::*;
 
-pub(crate) async fn list(call: Call, _: ListAdmins) -> Result<Vec<proto::Administrator>, Failure> {
-    let admins = call.run(ListAdmins).await?;
-    Ok(admins.iter().map(|login| proto::Administrator { username: login.to_string() }).collect())
-}
-
 pub(crate) async fn add(call: Call, request: proto::AddAdmin) -> Result<Reply, Failure> {
     let proto::AddAdmin { username, password, role, realms, password_only } = request;
     let holder = RoleHolder { username: Some(username.clone()), ..RoleHolder::default() };
@@ -29,16 +22,6 @@ pub(crate) async fn add(call: Call, request: proto::AddAdmin) -> Result<Reply, F
     let account = AddAdmin { login: Some(username), password: Some(password) };
     call.run(AddAdminWithRole { account, role: RoleParams { name, realms }, password_only }).await?;
     reply_with_link(&call, true, holder).await
-}
-
-pub(crate) async fn set_password(call: Call, request: proto::SetAdminPassword) -> Result<bool, Failure> {
-    call.run(SetAdminPassword { login: Some(request.username), password: Some(request.password) }).await?;
-    Ok(true)
-}
-
-pub(crate) async fn remove(call: Call, request: proto::RemoveAdmin) -> Result<bool, Failure> {
-    call.run(RemoveAdmin { login: Some(request.username) }).await?;
-    Ok(true)
 }
 
 fn assignment(entry: RoleEntry) -> proto::RoleAssignment {

@@ -101,10 +101,10 @@ fn admins(table: RouteTable) -> RouteTable {
     const ADDED: &[Content] = &[value_with_detail::<bool, proto::TokenLink>()];
     const ASSIGNED: &[Content] = &[value_with_detail::<proto::RoleAssignment, proto::TokenLink>()];
     table
-        .operation(READ, admins::list)
+        .operation(READ, run::<proto::ListAdmins>)
         .operation_at(proto::AddAdmin::ROUTE, WRITE, ADDED, admins::add)
-        .operation(WRITE, admins::set_password)
-        .operation(WRITE, admins::remove)
+        .operation(WRITE, confirm::<proto::SetAdminPassword>)
+        .operation(WRITE, confirm::<proto::RemoveAdmin>)
         .operation(READ, admins::list_roles)
         .operation_at(
             Route { path: "/admins/roles/add", ..proto::AddAdmin::ROUTE },

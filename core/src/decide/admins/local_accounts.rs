@@ -1,6 +1,7 @@
 //! Local administrators. They can log in even when every resolver is down, so at least one must always exist.
 
-pub use tessera_proto::ListAdmins;
+use tessera_proto as proto;
+pub use tessera_proto::{ListAdmins, RemoveAdmin, SetAdminPassword};
 
 use super::roles::{self, RoleHolder, RoleParams, SetRole};
 use super::set_audit_user;
@@ -24,19 +25,6 @@ const LOGIN_LENGTH_MAX: usize = 64;
 pub struct AddAdmin {
     pub login: Option<String>,
     pub password: Option<SecretText>,
-}
-
-/// Sets a local administrator's password and ends their sessions.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SetAdminPassword {
-    pub login: Option<String>,
-    pub password: Option<SecretText>,
-}
-
-/// Removes a local administrator, ends their sessions, and disables and unassigns their tokens.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RemoveAdmin {
-    pub login: Option<String>,
 }
 
 pub(crate) fn audit_name(administrator: &Administrator) -> String {
@@ -113,13 +101,14 @@ fn existing_admin_key(cx: &mut Context<'_>, login: &str) -> Result<Key, Stop> {
 }
 
 impl Request for ListAdmins {
-    type Reply = Vec<AdminLogin>;
+    type Reply = Vec<proto::Administrator>;
     const NEEDS_READ_BARRIER: bool = true;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<AdminLogin>, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         cx.audit.success = true;
-        Ok(local_admins(cx))
+        let logins = local_admins(cx).into_iter();
+        Ok(logins.map(|login| proto::Administrator { username: login.to_string() }).collect())
     }
 }
 
@@ -151,9 +140,9 @@ impl Request for SetAdminPassword {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let login = self.login.as_deref().map(str::trim).ok_or(Refusal::MissingParameter("username"))?;
+        let login = self.username.trim();
         set_audit_user(cx, login);
-        let password = validate_password("password", self.password.as_ref())?;
+        let password = validate_password("password", Some(&self.password))?;
         let caller = cx.facts.caller.administrator.as_ref();
         if caller.is_some_and(|caller| caller.login == login && is_local_admin_resolver(&caller.resolver)) {
             let problem = text!(error_changing_own_password_requires);
@@ -171,7 +160,7 @@ impl Request for RemoveAdmin {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let login = self.login.as_deref().map(str::trim).ok_or(Refusal::MissingParameter("username"))?;
+        let login = self.username.trim();
         set_audit_user(cx, login);
         let key = existing_admin_key(cx, login)?;
         if cx.view.index(&IndexKey::Admins).len() < 2 {
@@ -257,7 +246,7 @@ mod tests {
     }
 
     fn remove(login: &str) -> RemoveAdmin {
-        RemoveAdmin { login: Some(login.to_owned()) }
+        RemoveAdmin { username: login.to_owned() }
     }
 
     fn can_log_in(state: &mut TestState, login: &str, password: &str) -> bool {
@@ -269,9 +258,9 @@ mod tests {
         let mut state = state_with_admins();
         state.run(&add("eve", "first password")).unwrap();
         assert!(can_log_in(&mut state, "eve", "first password"));
-        assert_eq!(state.run(&ListAdmins).unwrap(), [AdminLogin::from("eve"), AdminLogin::from("root")]);
-        let change =
-            SetAdminPassword { login: Some("eve".to_owned()), password: Some("second password".into()) };
+        let listed = Vec::from_iter(state.run(&ListAdmins).unwrap().into_iter().map(|admin| admin.username));
+        assert_eq!(listed, ["eve", "root"]);
+        let change = SetAdminPassword { username: "eve".to_owned(), password: "second password".into() };
         state.run(&change).unwrap();
         assert!(
             !can_log_in(&mut state, "eve", "first password")
@@ -340,8 +329,7 @@ mod tests {
         ] {
             assert!(state.run(&request).is_err(), "{request:?}");
         }
-        let unknown =
-            SetAdminPassword { login: Some("eve".to_owned()), password: Some("long enough".into()) };
+        let unknown = SetAdminPassword { username: "eve".to_owned(), password: "long enough".into() };
         assert!(state.run(&unknown).is_err() && state.run(&remove("eve")).is_err());
     }
 }

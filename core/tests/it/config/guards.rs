@@ -107,7 +107,7 @@ fn roles_are_not_removed_by_accident() {
     let mut document = export(&mut state);
     document["policies"].as_object_mut().unwrap().retain(|name, _| !name.starts_with("role_helpdesk"));
     assert_eq!(state.run(&pruning(&document)).unwrap().items.len(), 1);
-    state.run(&RemoveAdmin { login: Some("eve".into()) }).unwrap();
+    state.run(&RemoveAdmin { username: "eve".into() }).unwrap();
     state.run(&RollbackConfig { target, options }).unwrap();
     assert_eq!(export(&mut state), export(&mut configured()));
 }

@@ -15,7 +15,7 @@ fn common_passwords_are_rejected_wherever_one_is_set() {
         let password = || Some(text.into());
         let results = [
             state.run(&AddAdmin { login: Some("new".into()), password: password() }),
-            state.run(&SetAdminPassword { login: Some("eve".into()), password: password() }),
+            state.run(&SetAdminPassword { username: "eve".into(), password: password().unwrap() }),
             state.run(&ChangeOwnPassword { old_password: Some(LOCAL_PASSWORD.into()), new: password() }),
         ];
         assert_eq!(results.map(|result| result.is_ok()), [is_accepted; 3], "{text}");
@@ -24,7 +24,7 @@ fn common_passwords_are_rejected_wherever_one_is_set() {
 
 #[test]
 fn changing_ones_own_password_needs_the_current_one() {
-    let reset = SetAdminPassword { login: Some(" admin".into()), password: Some("kettle moss".into()) };
+    let reset = SetAdminPassword { username: " admin".into(), password: "kettle moss".into() };
     assert_fails(cluster().run(&reset), "requires the current one");
 }
 

@@ -69,7 +69,9 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             "create"
         }
         "password" => {
-            call.run_as_action("admins/password", SetAdminPassword { login, password }).await?;
+            let request =
+                SetAdminPassword { username: username.to_owned(), password: password.unwrap_or_default() };
+            call.run_as_action("admins/password", request).await?;
             "password"
         }
         "own" => {
@@ -81,8 +83,8 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             return sign_in_again(call, request).await;
         }
         "remove" => {
-            call.run_as_action("admins/remove", Editor::open(call).policy_submission(RemoveAdmin { login }))
-                .await?;
+            let request = RemoveAdmin { username: username.to_owned() };
+            call.run_as_action("admins/remove", Editor::open(call).policy_submission(request)).await?;
             "remove"
         }
         _ => return Err(Refusal::Invalid(text!(common_unknown_action_action, action)).into()),
@@ -197,8 +199,8 @@ async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
     let all = call.run_as_action("admins/list", ListAdmins).await?;
     let resolver = resolvers(call).await?.into_iter().find(is_local_admin_resolver);
     let mut locals = Vec::new();
-    for login in all {
-        let login = login.to_string();
+    for admin in all {
+        let login = admin.username;
         let administrator = resolver.clone().map(|resolver| Administrator {
             login: login.clone(),
             lowercase_login: None,

@@ -113,9 +113,8 @@ fn fingerprint_tracks_password_and_account() {
     assert_eq!(fingerprint(&state, &alice), Some(String::new()));
     let before = fingerprint(&state, &root_admin()).unwrap();
     assert_eq!(before.len(), 16);
-    let login = Some("root".to_owned());
-    let change =
-        super::super::local_accounts::SetAdminPassword { login, password: Some("another one".into()) };
+    let username = "root".to_owned();
+    let change = super::super::local_accounts::SetAdminPassword { username, password: "another one".into() };
     state.run(&change).unwrap();
     assert!(fingerprint(&state, &root_admin()).is_some_and(|after| after != before));
     assert_eq!(fingerprint(&state, &Administrator { login: "eve".to_owned(), ..root_admin() }), None);

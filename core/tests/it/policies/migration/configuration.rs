@@ -38,7 +38,7 @@ cases! {
         for (password, expected) in [("a", Created), ("a", Unchanged), ("b", Updated)] {
             assert_eq!(migrate_admin(&mut site, "old", password), expected);
         }
-        let change = SetAdminPassword { login: Some("old".to_owned()), password: Some("new password".into()) };
+        let change = SetAdminPassword { username: "old".to_owned(), password: "new password".into() };
         site.state.run(&change).unwrap();
         assert_eq!(migrate_admin(&mut site, "old", "c"), ChangedInTessera);
         site.state.delete(Key::Admin("old".into()));
