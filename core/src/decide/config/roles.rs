@@ -6,9 +6,11 @@
 use serde_json::{Value, json};
 
 use super::item::{Item, ItemId, Kind, Targets};
+use crate::decide::admins::roles::renamed_users::{all_names, unavailable};
 use crate::decide::admins::roles::{RoleHolder, RoleParams, add_to_admin_realm, groups, store};
+use crate::decide::directory::{UserLookup, user_by_login};
 use crate::decide::prelude::*;
-use crate::policy::role::{Assignment, Holder};
+use crate::policy::role::{Assignment, Holder, Role};
 use crate::record::GroupV1;
 use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 
@@ -57,6 +59,9 @@ pub(super) fn parse(table: Value) -> Result<Vec<Entry>, Refusal> {
             entries.push(Entry { role: role.clone(), fields });
         }
     }
+    if entries.is_empty() {
+        return Err(Refusal::Invalid("roles: name a holder, or remove the table".into()));
+    }
     Ok(entries)
 }
 
@@ -102,6 +107,59 @@ pub(super) fn take(configuration: &Configuration, items: &mut BTreeMap<ItemId, I
     (!table.is_empty()).then(|| json!(table))
 }
 
+/// The roles of a file, with each holder named as the commands would name it.
+#[derive(Default)]
+struct Listed {
+    roles: BTreeMap<Holder, (Role, Vec<RealmName>)>,
+    /// Other names under which the same users and groups have a role, which would add to the listed one.
+    other_names: BTreeSet<Holder>,
+    /// The users whose other names are unknown, because their resolver is down.
+    unchecked: Vec<Holder>,
+    warnings: Vec<String>,
+}
+
+impl Listed {
+    /// Asks a directory only about a role that is new, so that an unchanged file applies during an outage.
+    fn add(&mut self, cx: &mut Context<'_>, entry: &Entry, before: &Configuration) -> Result<(), Stop> {
+        let configuration = cx.view.configuration();
+        let (assignment, realms) = entry.read(&configuration)?;
+        let stored = before.policies.roles();
+        let is_new = !stored.contains_key(&assignment);
+        let Assignment { mut holder, role } = assignment;
+        let mut names = BTreeSet::new();
+        match &holder {
+            Holder::Group { resolver, group, id: None } => holder = groups::find(cx, resolver, group)?,
+            Holder::Group { resolver, id, .. } => {
+                let is_same = |other: &&Holder| matches!(other, Holder::Group { resolver: own, id: own_id, .. } if own == resolver && own_id == id);
+                let holders = stored.keys().map(|role| &role.holder).chain(self.roles.keys());
+                names.extend(holders.filter(is_same).cloned());
+            }
+            Holder::User { resolver, login } if is_new => {
+                let spec = configuration.resolver_spec(resolver);
+                let spec = spec.ok_or_else(|| Refusal::UnknownResolver(resolver.clone()))?;
+                match cx.uncached(|cx| user_by_login(cx, &spec, login))? {
+                    UserLookup::Entry(user) if !user.login.is_empty() => {
+                        names = all_names(&before.policies, resolver, &user);
+                        holder = Holder::User { resolver: resolver.clone(), login: user.login.clone() };
+                    }
+                    UserLookup::Entry(_) | UserLookup::Absent => {
+                        self.warnings.push(format!("roles: {holder} does not exist"));
+                    }
+                    UserLookup::Unavailable(_) => self.unchecked.push(holder.clone()),
+                }
+            }
+            Holder::User { .. } | Holder::Local(_) | Holder::Resolver(_) | Holder::ApiKey(_) => {}
+        }
+        names.remove(&holder);
+        self.other_names.extend(names);
+        let is_repeated = self.roles.insert(holder.clone(), (role, realms)).is_some();
+        if is_repeated || self.other_names.iter().any(|name| self.roles.contains_key(name)) {
+            return Err(Refusal::Invalid(format!("{holder} is listed twice").into()).into());
+        }
+        Ok(())
+    }
+}
+
 /// Writes the roles after the file's items, which may create their resolvers and realms. Returns warnings.
 pub(super) fn write(
     cx: &mut Context<'_>,
@@ -111,23 +169,25 @@ pub(super) fn write(
 ) -> Result<Vec<String>, Stop> {
     // Pruning has deleted the earlier roles by now, which say what a group's name means.
     let configuration = Arc::new(cx.view.pending_configuration(Some(before.policies.clone())));
-    cx.view.override_configuration(configuration.clone());
-    let mut roles = BTreeMap::new();
+    cx.view.override_configuration(configuration);
+    let mut listed = Listed::default();
     for entry in entries {
-        let (Assignment { mut holder, role }, realms) = entry.read(&configuration)?;
-        if let Holder::Group { resolver, group, id: None } = &holder {
-            holder = groups::find(cx, resolver, group)?;
-        }
-        if roles.insert(holder.clone(), (role, realms)).is_some() {
-            return Err(Refusal::Invalid(format!("{holder} is listed twice").into()).into());
-        }
+        listed.add(cx, entry, before)?;
     }
+    let Listed { roles, other_names, unchecked, mut warnings } = listed;
 
     let configuration = Arc::new(cx.view.pending_configuration(None));
     cx.view.override_configuration(configuration.clone());
-    let (mut warnings, mut is_changed) = (Vec::new(), false);
-    for (holder, (role, realms)) in roles {
-        for policy in configuration.policies.for_holder(&holder) {
+    for Assignment { holder: other, .. } in configuration.policies.roles().into_keys() {
+        if matches!(other, Holder::User { .. })
+            && !roles.contains_key(other)
+            && let Some(holder) = unchecked.iter().find(|holder| holder.resolver() == other.resolver())
+        {
+            return Err(unavailable(holder));
+        }
+    }
+    for holder in roles.keys().chain(&other_names) {
+        for policy in configuration.policies.for_holder(holder) {
             if matches!(targets.get(&ItemId::new(Kind::Policy, policy.name.as_str())), Some(Some(_))) {
                 let problem =
                     format!("{holder} also has the policy {} in this file; remove one", policy.name);
@@ -135,6 +195,9 @@ pub(super) fn write(
             }
             cx.view.delete(Key::Policy(policy.name.clone()));
         }
+    }
+    let mut is_changed = false;
+    for (holder, (role, realms)) in roles {
         if let Some(resolver) = holder.directory()
             && !targets.contains_key(&ItemId::new(Kind::Realm, ADMIN_REALM))
         {

@@ -276,8 +276,10 @@ fn pruning_removes_roles_only_if_the_file_has_some_and_keeps_an_owner() {
     let (all, mut file) = (roles(&mut state), short(&mut state));
     for table in [json!({}), json!({ "owner": [] })] {
         file["roles"] = table;
-        assert_eq!(state.run(&pruning(&file)).unwrap().items, []);
+        assert_rejected(&mut state, pruning(&file), "name a holder");
     }
+    file.as_object_mut().unwrap().remove("roles");
+    assert_eq!(state.run(&pruning(&file)).unwrap().items, []);
     for (table, expected) in [
         (json!({ "auditor": ["admin"] }), "name an owner"),
         (json!({ "owner": ["amdin"] }), "no local Owner"),
@@ -294,6 +296,30 @@ fn pruning_removes_roles_only_if_the_file_has_some_and_keeps_an_owner() {
     assert_eq!(roles(&mut state), ["admin owner"]);
     roll_back(&mut state, RollbackTarget::Version(1)).unwrap();
     assert_eq!(roles(&mut state), all);
+}
+
+#[test]
+fn a_listed_holder_keeps_no_role_under_another_name() {
+    let mut state = guide_site();
+    std::sync::Arc::make_mut(&mut state.directory.last_mut().unwrap().entry).ignores_case = true;
+    let user = |login: &str| json!({ "resolver": "staff", "login": login });
+    let group = |name: &str| json!({ "resolver": "staff", "group": name, "id": "helpdesk" });
+    for twice in [[user("audra"), user("AUDRA")], [group("a"), group("b")]] {
+        assert_rejected(&mut state, request(&json!({ "roles": { "auditor": twice } })), "listed twice");
+    }
+    let file = json!({ "roles": { "helpdesk": [user("Audra")], "auditor": [group("desk")] } });
+    apply(&mut state, &file).unwrap();
+    assert_eq!(roles(&mut state), ["admin owner", "audra helpdesk", "desk auditor"]);
+    assert_eq!(apply(&mut state, &file).unwrap().items, []);
+
+    // Without the directory, nobody can tell whether a new name is that of a user who has a role.
+    let other = json!({ "roles": { "auditor": [user("audrey")] } });
+    state.unavailable_resolvers.insert(state.directory.last().unwrap().resolver.clone());
+    assert_rejected(&mut state, request(&other), "unavailable");
+    assert_export_changes_nothing(&mut state);
+    state.unavailable_resolvers.clear();
+    let warnings = apply(&mut state, &other).unwrap().warnings;
+    assert!(warnings[0].contains("audrey") && warnings[0].ends_with("does not exist"), "{warnings:?}");
 }
 
 #[test]

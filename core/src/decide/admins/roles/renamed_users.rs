@@ -23,7 +23,14 @@ fn listed_names(policies: &PolicySet, resolver: &str, user: &UserEntry) -> BTree
     roles.filter(|(role, id)| role.holder.is_user(id, user)).map(|(role, _)| role.holder.clone()).collect()
 }
 
-fn unavailable(holder: &Holder) -> Stop {
+/// Returns every name under which a user has a role, including those that a file has written and nothing has bound yet.
+pub(crate) fn all_names(policies: &PolicySet, resolver: &str, user: &UserEntry) -> BTreeSet<Holder> {
+    let unbound = bindings::unbound_roles(policies).into_iter().map(|role| role.holder);
+    let own = unbound.filter(|holder| holder.resolver() == resolver && holder.has_login_of(user));
+    own.chain(listed_names(policies, resolver, user)).collect()
+}
+
+pub(crate) fn unavailable(holder: &Holder) -> Stop {
     Refusal::Unavailable(text!(error_resolver_resolver_unavailable, resolver = holder.resolver())).into()
 }
 
@@ -45,7 +52,7 @@ pub(super) fn names_of(cx: &mut Context<'_>, holder: &Holder) -> Result<BTreeSet
     }
     let Ok(resolver) = find_resolver(&configuration, holder.resolver()) else { return Ok(BTreeSet::new()) };
     match user_by_login(cx, &resolver, holder.name())? {
-        UserLookup::Entry(user) => Ok(listed_names(policies, holder.resolver(), &user)),
+        UserLookup::Entry(user) => Ok(all_names(policies, holder.resolver(), &user)),
         UserLookup::Absent => Ok(BTreeSet::new()),
         UserLookup::Unavailable(_) => Err(unavailable(holder)),
     }
@@ -56,7 +63,7 @@ pub(super) fn names_of(cx: &mut Context<'_>, holder: &Holder) -> Result<BTreeSet
 pub(super) fn make_room(cx: &mut Context<'_>, holder: &Holder, user: &UserEntry) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let (policies, resolver) = (&configuration.policies, holder.resolver());
-    let own_names = listed_names(policies, resolver, user);
+    let own_names = all_names(policies, resolver, user);
     for name in own_names.iter().filter(|name| *name != holder) {
         store::remove(cx, name)?;
     }
