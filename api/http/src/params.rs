@@ -245,10 +245,6 @@ impl Params {
 
     /// Reads an operation. Its secrets are moved out of the parameters.
     pub fn parse<O: Operation>(&mut self) -> Result<O, Refusal> {
-        let mut lists = O::description().params.iter().filter(|param| param.kind == ParamType::List);
-        if let Some(Param { name, .. }) = lists.find(|param| self.repeated.contains(param.name)) {
-            return Err(invalid_param(name, format!("was sent twice; use '{name}[]' for a list")));
-        }
         operation::read(|&Param { name, kind, .. }| match kind {
             ParamType::Secret => self.take_text(name).map(Into::into),
             // The pipeline keeps `client` apart from the other parameters.
@@ -263,15 +259,6 @@ impl Params {
             ParamType::Flag if name == "dry_run" && self.text(name) == Some("") => Some(true.into()),
             ParamType::Flag | ParamType::Number | ParamType::OneOf(_) => self.non_empty(name).map(Into::into),
         })
-    }
-
-    /// Refuses the singular of a parameter, as commands spell it. Ignoring `group` or `realm` would admit everyone.
-    pub(crate) fn refuse_singulars(&self, known: &[Param]) -> Result<(), Refusal> {
-        let is_known = |name: &str| known.iter().any(|param| param.name == name);
-        match self.iter().find(|(name, _)| !is_known(name) && is_known(&format!("{name}s"))) {
-            Some((name, _)) => Err(invalid_param(name, format!("unknown parameter; use '{name}s'"))),
-            None => Ok(()),
-        }
     }
 
     /// Parses a boolean. An empty parameter is treated as absent.

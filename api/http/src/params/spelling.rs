@@ -1,12 +1,35 @@
-//! Warns about misspelled parameters. Other unknown ones are ignored, because LinOTP's clients send many.
+//! Notices misspelled parameters. Other unknown ones are ignored, because LinOTP's clients send many.
 
-use super::Params;
+use tessera_core::decision::Refusal;
+use tessera_proto::{Param, ParamType};
+
+use super::{Params, invalid_param};
 use crate::endpoint_doc::Doc;
 
 const WARNINGS_MAX: usize = 5;
 const NAME_BYTES: std::ops::RangeInclusive<usize> = 3..=40;
 
 impl Params {
+    /// Refuses what an operation would silently drop: a value that follows another of its name, and a parameter that is
+    /// one slip away from a known one. Without `realms` or `groups`, for example, a change covers everyone.
+    pub(crate) fn refuse_slips(&self, known: &[Param]) -> Result<(), Refusal> {
+        for (name, _) in self.iter() {
+            let problem = match known.iter().find(|param| param.name == name) {
+                Some(param) => (matches!(param.kind, ParamType::List | ParamType::Text)
+                    && self.repeated.contains(name))
+                .then(|| format!("was sent twice; use '{name}[]' for a list")),
+                None => {
+                    (known.iter().find(|param| distance(name, param.name).is_some_and(|slips| slips <= 1)))
+                        .map(|param| format!("unknown parameter; use '{}'", param.name))
+                }
+            };
+            if let Some(problem) = problem {
+                return Err(invalid_param(name, problem));
+            }
+        }
+        Ok(())
+    }
+
     /// Returns a warning for each unknown parameter that resembles one that was not sent.
     pub(crate) fn spelling_warnings(&self, doc: &Doc) -> Vec<String> {
         let names = || self.iter().map(|(name, _)| name);
