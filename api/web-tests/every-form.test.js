@@ -158,7 +158,8 @@ async function keepsItsInputWithoutANode(run, values) {
   await agePage(page);
   await run.button().click();
   await page.locator("#failure, #progress p:first-of-type:not(:empty)").waitFor();
-  await page.unroute("**");
+  // A page that polls may have a request in the handler, which must end before the next one is sent.
+  await page.unrouteAll({ behavior: "wait" });
   for (const [name, value] of Object.entries(values)) if (!value.buffer) assert.equal(await run.control(name).inputValue(), value);
 }
 
