@@ -113,50 +113,65 @@ struct Listed {
     roles: BTreeMap<Holder, (Role, Vec<RealmName>)>,
     /// Other names under which the same users and groups have a role, which would add to the listed one.
     other_names: BTreeSet<Holder>,
-    /// The users whose other names are unknown, because their resolver is down.
-    unchecked: Vec<Holder>,
     warnings: Vec<String>,
 }
 
 impl Listed {
-    /// Asks a directory only about a role that is new, so that an unchanged file applies during an outage.
+    /// Asks a directory about every role that is new, and about no other, so that an unchanged file applies during an outage.
     fn add(&mut self, cx: &mut Context<'_>, entry: &Entry, before: &Configuration) -> Result<(), Stop> {
-        let configuration = cx.view.configuration();
-        let (assignment, realms) = entry.read(&configuration)?;
+        let (assignment, realms) = entry.read(&cx.view.configuration())?;
         let stored = before.policies.roles();
         let is_new = !stored.contains_key(&assignment);
         let Assignment { mut holder, role } = assignment;
-        let mut names = BTreeSet::new();
-        match &holder {
-            Holder::Group { resolver, group, id: None } => holder = groups::find(cx, resolver, group)?,
-            Holder::Group { resolver, id, .. } => {
-                let is_same = |other: &&Holder| matches!(other, Holder::Group { resolver: own, id: own_id, .. } if own == resolver && own_id == id);
-                let holders = stored.keys().map(|role| &role.holder).chain(self.roles.keys());
-                names.extend(holders.filter(is_same).cloned());
-            }
-            Holder::User { resolver, login } if is_new => {
-                let spec = configuration.resolver_spec(resolver);
-                let spec = spec.ok_or_else(|| Refusal::UnknownResolver(resolver.clone()))?;
-                match cx.uncached(|cx| user_by_login(cx, &spec, login))? {
-                    UserLookup::Entry(user) if !user.login.is_empty() => {
-                        names = all_names(&before.policies, resolver, &user);
-                        holder = Holder::User { resolver: resolver.clone(), login: user.login.clone() };
-                    }
-                    UserLookup::Entry(_) | UserLookup::Absent => {
-                        self.warnings.push(format!("roles: {holder} does not exist"));
-                    }
-                    UserLookup::Unavailable(_) => self.unchecked.push(holder.clone()),
+        if let Holder::Group { resolver, group, id: None } = &holder {
+            holder = groups::find(cx, resolver, group)?;
+        } else if is_new {
+            // A directory's first roles cannot add to any other, so a new cluster can be set up without it.
+            let is_first = stored.keys().all(|other| other.holder.directory() != holder.directory());
+            match self.look_up(cx, &holder, before) {
+                Err(Stop::Refuse(refusal)) if is_first => {
+                    self.warnings.push(format!("roles: {holder} was not checked: {refusal}"));
                 }
+                found => holder = found?,
             }
-            Holder::User { .. } | Holder::Local(_) | Holder::Resolver(_) | Holder::ApiKey(_) => {}
         }
-        names.remove(&holder);
-        self.other_names.extend(names);
         let is_repeated = self.roles.insert(holder.clone(), (role, realms)).is_some();
         if is_repeated || self.other_names.iter().any(|name| self.roles.contains_key(name)) {
             return Err(Refusal::Invalid(format!("{holder} is listed twice").into()).into());
         }
         Ok(())
+    }
+
+    /// Returns the holder as its directory names it, and notes its other names.
+    fn look_up(
+        &mut self,
+        cx: &mut Context<'_>,
+        holder: &Holder,
+        before: &Configuration,
+    ) -> Result<Holder, Stop> {
+        let (found, names) = match holder {
+            Holder::Group { resolver, group, id } => {
+                groups::identify(cx, resolver, id.as_ref().unwrap_or(group))?
+            }
+            Holder::User { resolver, login } => {
+                let spec = cx.view.configuration().resolver_spec(resolver);
+                let spec = spec.ok_or_else(|| Refusal::UnknownResolver(resolver.clone()))?;
+                match cx.uncached(|cx| user_by_login(cx, &spec, login))? {
+                    UserLookup::Entry(user) if !user.login.is_empty() => (
+                        Holder::User { resolver: resolver.clone(), login: user.login.clone() },
+                        all_names(&before.policies, resolver, &user),
+                    ),
+                    UserLookup::Entry(_) | UserLookup::Absent => {
+                        self.warnings.push(format!("roles: {holder} does not exist"));
+                        return Ok(holder.clone());
+                    }
+                    UserLookup::Unavailable(_) => return Err(unavailable(holder)),
+                }
+            }
+            Holder::Local(_) | Holder::Resolver(_) | Holder::ApiKey(_) => return Ok(holder.clone()),
+        };
+        self.other_names.extend(names.into_iter().filter(|name| *name != found));
+        Ok(found)
     }
 }
 
@@ -174,18 +189,10 @@ pub(super) fn write(
     for entry in entries {
         listed.add(cx, entry, before)?;
     }
-    let Listed { roles, other_names, unchecked, mut warnings } = listed;
+    let Listed { roles, other_names, mut warnings } = listed;
 
     let configuration = Arc::new(cx.view.pending_configuration(None));
     cx.view.override_configuration(configuration.clone());
-    for Assignment { holder: other, .. } in configuration.policies.roles().into_keys() {
-        if matches!(other, Holder::User { .. })
-            && !roles.contains_key(other)
-            && let Some(holder) = unchecked.iter().find(|holder| holder.resolver() == other.resolver())
-        {
-            return Err(unavailable(holder));
-        }
-    }
     for holder in roles.keys().chain(&other_names) {
         for policy in configuration.policies.for_holder(holder) {
             if matches!(targets.get(&ItemId::new(Kind::Policy, policy.name.as_str())), Some(Some(_))) {

@@ -309,11 +309,11 @@ fn a_listed_holder_keeps_no_role_under_another_name() {
     }
     let file = json!({ "roles": { "helpdesk": [user("Audra")], "auditor": [group("desk")] } });
     apply(&mut state, &file).unwrap();
-    assert_eq!(roles(&mut state), ["admin owner", "audra helpdesk", "desk auditor"]);
+    assert_eq!(roles(&mut state), ["admin owner", "audra helpdesk", "helpdesk auditor"]);
     assert_eq!(apply(&mut state, &file).unwrap().items, []);
 
     // Without the directory, nobody can tell whether a new name is that of a user who has a role.
-    let other = json!({ "roles": { "auditor": [user("audrey")] } });
+    let other = json!({ "roles": { "helpdesk": [user("audra")], "auditor": [user("audrey")] } });
     state.unavailable_resolvers.insert(state.directory.last().unwrap().resolver.clone());
     assert_rejected(&mut state, request(&other), "unavailable");
     assert_export_changes_nothing(&mut state);

@@ -36,6 +36,18 @@ fn look_up(cx: &mut Context<'_>, resolver: &str, name: &str) -> Result<(GroupV1,
     Ok((GroupV1 { name: group.short_name().into(), ..stored }, holders))
 }
 
+/// Like [`look_up`], but returns the group as a holder.
+pub(crate) fn identify(
+    cx: &mut Context<'_>,
+    resolver: &str,
+    name: &str,
+) -> Result<(Holder, BTreeSet<Holder>), Stop> {
+    let (group, former) = look_up(cx, resolver, name)?;
+    let found =
+        Holder::of_group(&group).ok_or_else(|| Refusal::invalid("group", text!(error_id_cannot_used_in)))?;
+    Ok((found, former))
+}
+
 /// Returns the holder for a group's new role, and removes the roles that the group has under other names. A holder
 /// that is named exactly as it is stored stays as it is, so that changing its role adds no members.
 pub(super) fn make_room(cx: &mut Context<'_>, holder: Holder) -> Result<Holder, Stop> {
@@ -43,9 +55,7 @@ pub(super) fn make_room(cx: &mut Context<'_>, holder: Holder) -> Result<Holder, 
     if cx.view.configuration().policies.role_of(&holder).is_some() {
         return Ok(holder);
     }
-    let (group, former) = look_up(cx, resolver, id.as_ref().unwrap_or(group))?;
-    let found =
-        Holder::of_group(&group).ok_or_else(|| Refusal::invalid("group", text!(error_id_cannot_used_in)))?;
+    let (found, former) = identify(cx, resolver, id.as_ref().unwrap_or(group))?;
     for name in former.iter().filter(|name| **name != found) {
         store::remove(cx, name)?;
     }
