@@ -130,7 +130,9 @@ impl Params {
             list.push(element);
             return if list.len() > MAX_PARAMETERS { Err(DecodeError::TooManyParameters) } else { Ok(()) };
         }
-        self.entries.retain(|(known, _)| known != name);
+        if self.entries.extract_if(.., |(known, _)| known == name).count() > 0 {
+            self.repeated.insert(name.to_owned());
+        }
         self.insert(name, Value::List(vec![element]))
     }
 

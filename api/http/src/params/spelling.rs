@@ -14,6 +14,12 @@ impl Params {
     /// one slip away from a known one. Without `realms` or `groups`, for example, a change covers everyone.
     pub(crate) fn refuse_slips(&self, known: &[Param]) -> Result<(), Refusal> {
         for (name, _) in self.iter() {
+            // Some libraries number the elements of a list.
+            if let Some((list, _)) = name.split_once('[')
+                && known.iter().any(|param| param.name == list)
+            {
+                return Err(invalid_param(name, format!("unknown parameter; use '{list}[]'")));
+            }
             let problem = match known.iter().find(|param| param.name == name) {
                 Some(param) => (matches!(param.kind, ParamType::List | ParamType::Text)
                     && self.repeated.contains(name))
