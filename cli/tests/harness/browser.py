@@ -2,6 +2,7 @@
 
 import html
 import re
+import time
 from typing import Self
 from urllib.parse import unquote
 
@@ -35,5 +36,7 @@ class Browser(Client):
     def enroll(self, link: str, **typed: str) -> str:
         """Enrolls an authenticator app through a one-time link, and returns its next OTP."""
         seed = otp.seed_in(unquote(self.visit(link).submit("key").page))
-        self.submit("otp", otp=otp.totp(seed), **typed)
-        return otp.totp(seed, ahead=30)
+        # One reading of the clock, or a step that begins in between puts the codes two steps apart.
+        now = time.time()
+        self.submit("otp", otp=otp.totp(seed, now), **typed)
+        return otp.totp(seed, now, ahead=30)
