@@ -164,7 +164,8 @@ def test_each_program_has_its_own_bill_of_materials(release):
     expected = {
         f"tessera-{LINUX}": {"clap", "sqlite"},
         f"tessera-image-{LINUX}": {"clap", "sqlite", "libc6"},
-        f"pam_tessera-{LINUX}": {"pam-bindings"},
+        # The client's operations also describe the commands' options.
+        f"pam_tessera-{LINUX}": {"pam-bindings", "clap"},
         f"tessera-client-{LINUX}": {"clap"},
     }
     if MACHINE == "x86_64":
