@@ -100,26 +100,18 @@ pub(crate) enum Intent {
     Removal,
     /// The request takes back an earlier change.
     Undo,
-    /// The owners stay the same people under another resolver or ID.
-    Move(Move),
+    /// The owners stay the same people under another resolver or ID, so they get no notice.
+    Move,
+    /// Like `Move`, but the old accounts also leave their realms, which ends their sessions at the next use. Reading
+    /// the sessions would make the request conflict with every sign-in.
+    ResolverReplacement,
     /// A restore or recovery advances all counters itself.
     Restore,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Move {
-    /// A resolver gets another name or other user IDs.
-    EditedResolver,
-    /// The tokens pass to other accounts. Owners get no notice.
-    Tokens,
-    /// Like `Tokens`, but the old accounts also leave their realms, which ends their sessions at the next use. Reading
-    /// the sessions would make the request conflict with every sign-in.
-    ReplacedResolver,
-}
-
 impl Intent {
     pub(crate) const fn is_move(&self) -> bool {
-        matches!(self, Self::Move(_))
+        matches!(self, Self::Move | Self::ResolverReplacement)
     }
 }
 

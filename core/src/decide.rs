@@ -50,7 +50,7 @@ pub mod user_status;
 pub mod users;
 
 use crate::audit::reason::FailureReason;
-use crate::context::{Context, Intent, Move, Request};
+use crate::context::{Context, Intent, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
 use crate::settings::masking::{Syntax, mask};
@@ -167,7 +167,7 @@ fn follow_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(),
     directory::resolver_history::follow_writes(cx);
 
     // Revocation removes pending tokens, so it precedes the steps that record what happened to tokens.
-    if cx.intent != Intent::Move(Move::ReplacedResolver) {
+    if cx.intent != Intent::ResolverReplacement {
         tokens::revocation::revoke_changed_tokens(cx)?;
     }
     challenge::first_factor::follow_writes(cx);

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::audit::search::{Column, Condition, Pattern, Query};
-use crate::context::{Context, Intent, Move, Request};
+use crate::context::{Context, Intent, Request};
 use crate::decide::admins::roles::bindings::follow_exact_ids;
 use crate::decide::directory::known_logins::{recorded_login, required_factor};
 use crate::decide::directory::{search_users, users_by_id};
@@ -112,7 +112,7 @@ impl Request for RepairId {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        cx.intent = Intent::Move(Move::Tokens);
+        cx.intent = Intent::Move;
         self.move_restrictions(cx);
         for key in cx.view.index(&IndexKey::TokensOfOwner(self.former.clone())) {
             let Key::Token(serial) = key else { continue };

@@ -34,7 +34,7 @@ struct Arrival {
 /// Adjusts the counters of the tokens that the current request writes, and of their duplicates.
 pub(crate) fn follow_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
     // These rewrite tokens in bulk, and no key changes hands.
-    if matches!(cx.intent, Intent::Move(_) | Intent::Restore) {
+    if matches!(cx.intent, Intent::Move | Intent::ResolverReplacement | Intent::Restore) {
         return Ok(());
     }
     let (mut archive, mut arrivals) = (Archive::default(), Vec::new());

@@ -7,7 +7,7 @@ use crate::decide::rights::device_routes::ForwardTokens;
 /// Fails if a forward token's target is created again or gets a new owner, unless that is the forward token's own. It
 /// makes no difference whether the forward token is disabled. A removed one guards nothing, so no undo restores it.
 pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Refusal> {
-    if matches!(cx.intent, Intent::Undo | Intent::Move(_)) {
+    if matches!(cx.intent, Intent::Undo | Intent::Move | Intent::ResolverReplacement) {
         return Ok(());
     }
     let forwards = ForwardTokens::default();

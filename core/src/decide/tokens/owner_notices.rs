@@ -2,7 +2,6 @@
 //! so it also covers requests added later.
 
 use super::revocation::{has_new_credential, is_enrolled};
-use crate::context::Move;
 use crate::context::view::TokenChange;
 use crate::decide::messages::notice_queue::{self, Priority};
 use crate::decide::messages::notifications::may_notify;
@@ -24,7 +23,7 @@ type Occurrence = (TokenEvent, Serial, Arc<TokenV1>);
 /// Queues one notice per owner and kind of change. Reads nothing for a successful login that changes no token.
 pub(crate) fn notify_owners(cx: &mut Context<'_>) {
     // After the deletion of a realm, a notice for each owner would not fit into the transaction.
-    if matches!(cx.intent, Intent::Migration | Intent::Move(Move::Tokens | Move::ReplacedResolver))
+    if matches!(cx.intent, Intent::Migration | Intent::Move | Intent::ResolverReplacement)
         || cx.view.written_keys().any(|key| matches!(key, Key::Realm(_)) && cx.view.peek(key).is_none())
     {
         return;

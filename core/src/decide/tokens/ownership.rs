@@ -119,7 +119,8 @@ fn group_by_owner(cx: &mut Context<'_>, changes: &[TokenChange]) -> BTreeMap<Own
 
 /// Returns the token with only the realms that it leaves as a side effect, for example of an import.
 fn in_left_realms(cx: &mut Context<'_>, before: &TokenV1, after: &TokenV1) -> Option<Arc<TokenV1>> {
-    let is_on_purpose = matches!(cx.intent, Intent::Removal | Intent::Undo | Intent::Move(_));
+    let is_on_purpose =
+        matches!(cx.intent, Intent::Removal | Intent::Undo | Intent::Move | Intent::ResolverReplacement);
     if is_on_purpose || after.realms.is_empty() || before.realms == after.realms {
         return None;
     }

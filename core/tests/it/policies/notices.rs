@@ -5,6 +5,7 @@ use tessera_core::decide::cluster::key_rotation::{Reseal, SwitchKey};
 use tessera_core::decide::messages::notice_queue::{FinishNotices, NoticeResult, PrepareNotices, queue_len};
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
+use tessera_core::decide::users::resolver::SetResolver;
 use tessera_core::message::OutgoingMessage;
 use tessera_core::message::template::MessageBody;
 use tessera_core::record::Key;
@@ -85,6 +86,19 @@ cases! {
         site.state.run(&Unassign { serial: some_string("H1"), pin: None }).unwrap();
         assert_eq!(site.notices(), [REMOVED]);
         site.state.run(&Remove { serials: vec!["H1".into()], ..Remove::default() }).unwrap();
+        assert_eq!(queue_len(&site.state), 0);
+    }
+
+    renaming_a_resolver_is_no_change_for_its_users(site) {
+        site.add_provider("email", "mail");
+        site.state.run(&SetResolver {
+            name: some_string("staff"),
+            previous_name: some_string("res1"),
+            kind: some_string("passwdresolver"),
+            parameters: [("fileName".to_owned(), "/srv/users".to_owned())].into(),
+            readonly: None,
+        }).unwrap();
+        assert_eq!(site.state.token("H1").owner.as_ref().unwrap().resolver, TestState::spec("staff"));
         assert_eq!(queue_len(&site.state), 0);
     }
 

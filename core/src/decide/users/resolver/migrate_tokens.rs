@@ -5,7 +5,6 @@ use std::ops::ControlFlow;
 use tessera_proto::UnmatchedUser;
 
 use super::{ResolverView, application_groups};
-use crate::context::Move;
 use crate::decide::directory::outage::truncation;
 use crate::decide::directory::subject;
 use crate::decide::directory::{resolver_history, resolver_ref, search_resolver};
@@ -39,7 +38,6 @@ pub(super) fn move_tokens(
     from: &ResolverSpec,
     to: &ResolverSpec,
     ids: Option<&UserIdMap>,
-    kind: Move,
 ) -> Result<MoveCounts, Stop> {
     // Depend on the token index of each of the resolver's realms, so that a concurrent assignment causes a conflict and
     // this decision is retried.
@@ -71,7 +69,7 @@ pub(super) fn move_tokens(
     let mut former_realms = resolver_history::realms_served(cx, from);
     former_realms.retain(|realm| old_realms.contains(realm) || new_realms.contains(realm));
     let gains_realms = new_realms.iter().any(|realm| !former_realms.contains(realm));
-    cx.intent = Intent::Move(kind);
+    cx.intent = Intent::Move;
     let new_account = |Owner { resolver, user_id }: &Owner| {
         let user_id = ids.map_or(Some(user_id), |ids| ids.get(user_id))?.clone();
         (resolver == from).then(|| Owner { resolver: to.clone(), user_id })
@@ -199,7 +197,7 @@ impl MoveRequest {
     pub(super) fn move_users(&self, cx: &mut Context<'_>, ids: &UserIdMap) -> Result<MovedUsers, Stop> {
         let Self { from, to, .. } = self;
         move_subjects(cx, from, &to.spec, ids)?;
-        let counts = move_tokens(cx, &from.spec, &to.spec, Some(ids), Move::Tokens)?;
+        let counts = move_tokens(cx, &from.spec, &to.spec, Some(ids))?;
         let users = search_resolver(cx, to, &[])?.needed_to("compare users")?;
         required::update_moved_logins(cx, &users);
         let old_users = search_resolver(cx, from, &[])?.needed_to("compare users")?;

@@ -11,7 +11,6 @@ use self::conditions::Translator;
 
 use self::differences::{Comparison, Restriction};
 use super::migrate_tokens::{Case, MoveRequest, MovedUsers, UserIdMap};
-use crate::context::Move;
 use crate::decide::admins::roles;
 use crate::decide::directory::resolver_history;
 use crate::decide::prelude::*;
@@ -89,7 +88,7 @@ impl Request for ReplaceResolver {
             done.tokens_left
         ));
         (cx.audit.success, cx.is_preview) = (true, self.dry_run);
-        cx.intent = Intent::Move(Move::ReplacedResolver);
+        cx.intent = Intent::ResolverReplacement;
         Ok(done)
     }
 }

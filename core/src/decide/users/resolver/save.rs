@@ -7,7 +7,6 @@ use super::parameters::{
 use super::{application_groups, is_valid_name, required};
 use crate::configuration::fields::secret_masking::resolver_syntax;
 use crate::configuration::fields::transport::keep_sql_mode;
-use crate::context::Move;
 use crate::decide::admins::roles;
 use crate::decide::directory::{resolver_history, subject};
 use crate::decide::prelude::*;
@@ -73,7 +72,7 @@ impl Request for SetResolver {
                 move_subjects(cx, &before, &old_spec, ids)?;
             }
             if old_name != name || ids.is_some() {
-                move_tokens(cx, &old_spec, &spec, ids.as_ref(), Move::EditedResolver)?;
+                move_tokens(cx, &old_spec, &spec, ids.as_ref())?;
                 roles::bindings::follow_resolver(cx, old_name.as_str(), name.as_str(), ids.as_ref());
             }
             if let Some(ids) = &ids {
