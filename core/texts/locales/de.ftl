@@ -1547,6 +1547,7 @@ error_change_version_not_in = Die Änderung { $version } ist nicht im Verlauf de
 error_values_change_version_not = Die Werte der Änderung { $version } wurden nicht aufbewahrt, weil sie 1 MiB überschreiten
 error_version_tessera_cannot_read = Diese Version von Tessera kann die Änderung { $version } nicht lesen
 error_version_version_not_found = Version { $version } nicht gefunden; der Verlauf enthält die Versionen { $oldest } bis { $current }
+error_holder_would_have_two_roles = { $holder } hätte die beiden Rollen { $first } und { $second }; entfernen Sie zuerst die bisherige, oder wenden Sie die Änderung auf der Kommandozeile mit --enforce trotzdem an
 error_id_changed_again_since = { $id } wurde seit der Änderung { $version } erneut geändert
 error_id_managed_and_can = { $id } wird verwaltet und lässt sich nur mit seinem Passwort ändern
 error_administrators_might_lock_themselves = Administratoren könnten sich aussperren: { $reason }; mit --enforce wendet die Kommandozeile die Änderung trotzdem an

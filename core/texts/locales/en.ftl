@@ -1555,6 +1555,7 @@ error_change_version_not_in = change { $version } is not in the configuration hi
 error_values_change_version_not = the values of change { $version } were not kept, because they exceed 1 MiB
 error_version_tessera_cannot_read = this version of Tessera cannot read change { $version }
 error_version_version_not_found = version { $version } not found; the history has versions { $oldest } to { $current }
+error_holder_would_have_two_roles = { $holder } would have both the roles { $first } and { $second }; remove the current one first, or use --enforce to apply the change anyway
 error_id_changed_again_since = { $id } has changed again since change { $version }
 error_id_managed_and_can = { $id } is managed and can be changed only with its password
 error_administrators_might_lock_themselves = administrators might lock themselves out: { $reason }; use --enforce to apply the change anyway

@@ -9,6 +9,7 @@ use crate::decide::system::policy::{check_sign_in, writers};
 use crate::policy::Subject;
 use crate::policy::admin_lockout::lockout_risk;
 use crate::policy::role::{Holder, Role};
+use crate::record::BoundAccount;
 use crate::resolver::resolver_name::name_from_spec;
 
 /// Fails if the new policies could lock administrators out.
@@ -79,6 +80,20 @@ pub(super) fn check_exemptions(cx: &mut Context<'_>, after: &Configuration) -> R
             [&*before, after].map(|side| exemption(&side.policies, login.as_str(), Subject::default()));
         if let (None, Some(policy)) = (old, new) {
             return Err(Refusal::Conflict(text!(error_policy_policy_would_let_administrator, policy, login)));
+        }
+    }
+    Ok(())
+}
+
+/// Fails if a holder would get a second role. A role's policies are named after it, so an older role that an undo or a
+/// file of policies brings back would not replace the current one.
+pub(super) fn check_second_roles(before: &Configuration, after: &Configuration) -> Result<(), Refusal> {
+    let (stored, mut roles) = (before.policies.roles(), after.policies.roles());
+    roles.retain(|role, account| role.role != Role::Custom && *account != Some(&BoundAccount::Removed));
+    for [one, other] in Vec::from_iter(roles.into_keys()).array_windows() {
+        if one.holder == other.holder && !(stored.contains_key(one) && stored.contains_key(other)) {
+            let (holder, first, second) = (&one.holder, one.role.name(), other.role.name());
+            return Err(Refusal::Conflict(text!(error_holder_would_have_two_roles, holder, first, second)));
         }
     }
     Ok(())

@@ -121,6 +121,7 @@ impl Plan {
             safety::check_administrators(cx, &after, options.enforce)?;
             if !options.enforce {
                 safety::check_exemptions(cx, &after)?;
+                safety::check_second_roles(&cx.view.configuration(), &after)?;
             }
             self.warnings.extend(safety::check_orphans(cx, &after, options.orphan_tokens)?);
             let before = cx.view.configuration();

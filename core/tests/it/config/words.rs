@@ -323,6 +323,23 @@ fn a_listed_holder_keeps_no_role_under_another_name() {
 }
 
 #[test]
+fn an_older_role_does_not_come_back_beside_the_current_one() {
+    let mut state = guide_site();
+    let older = export(&mut state);
+    let [first, second] = ["helpdesk", "administrator"].map(|role| {
+        let file = json!({ "roles": { role: [{ "resolver": "staff", "login": "audra" }] } });
+        apply(&mut state, &file).unwrap().version
+    });
+    let refusal = roll_back(&mut state, RollbackTarget::Undo(first)).unwrap_err().to_string();
+    assert!(refusal.contains("both the roles"), "{refusal}");
+    assert_rejected(&mut state, request(&json!({ "policies": older["policies"] })), "both the roles");
+    for version in [second, first] {
+        roll_back(&mut state, RollbackTarget::Undo(version)).unwrap();
+    }
+    assert_eq!(roles(&mut state), ["admin owner", "audra auditor", "helpdesk helpdesk"]);
+}
+
+#[test]
 fn a_limited_administrator_can_apply_an_export_but_not_change_its_roles() {
     let mut state = guide_site();
     state.run(&AddAdmin { login: Some("eve".into()), password: Some(PASSWORD.into()) }).unwrap();
