@@ -148,7 +148,7 @@ mod tests {
     fn debug_output_of_a_client_omits_the_proxy_password() {
         let route = Route::through("http://me:hush@proxy.example").unwrap();
         let text =
-            format!("{:?}", client_builder(client_config(Trust::Any).unwrap(), route).build().unwrap());
+            format!("{:?}", client_builder(client_config(&Trust::Any).unwrap(), route).build().unwrap());
         assert!(!text.contains("hush") && !text.contains("bWU6aHVzaA"), "{text}");
     }
 }

@@ -93,9 +93,10 @@ impl SinkClient {
             }
         };
         let destination = Destination::parse(&sink.url).map_err(|error| SinkError::settings(&error))?;
-        let trust = sink.ca_certificate.as_deref().map_or(Trust::System, Trust::CustomCaOnly);
+        let trust =
+            sink.ca_certificate.as_deref().map_or(Trust::System, |pem| Trust::CustomCaOnly(pem.to_owned()));
         let identity = open(SinkSecret::ClientCertificate)?;
-        let tls = client_config_with_identity(trust, identity.as_ref().map(SecretText::expose))
+        let tls = client_config_with_identity(&trust, identity.as_ref().map(SecretText::expose))
             .map_err(|error| SinkError::settings(&error))?;
         let is_batched = destination.is_webhook && sink.batch_size > 0;
         let batch_size = if is_batched { sink.batch_size as usize } else { 250 };

@@ -18,8 +18,8 @@ pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Stream for T {}
 
 /// The server certificates to accept.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Trust<'a> {
+#[derive(Debug)]
+pub(crate) enum Trust {
     /// The system trust store: `/etc/ssl/certs` or `SSL_CERT_FILE`. If it is empty, as in a bare container, the
     /// built-in Mozilla roots are used.
     System,
@@ -27,7 +27,7 @@ pub(crate) enum Trust<'a> {
     /// system trust store to the organization's own CA.
     Public,
     /// Trust only these PEM-encoded CA certificates.
-    CustomCaOnly(&'a str),
+    CustomCaOnly(String),
     /// Any certificate: the connection is encrypted, but the peer is not authenticated.
     Any,
 }
@@ -43,13 +43,13 @@ pub(crate) enum TrustError {
 }
 
 /// Builds a client configuration with the given trust anchors.
-pub(crate) fn client_config(trust: Trust<'_>) -> Result<ClientConfig, TrustError> {
+pub(crate) fn client_config(trust: &Trust) -> Result<ClientConfig, TrustError> {
     client_config_with_identity(trust, None)
 }
 
 /// Like [`client_config`], but adds a client certificate, given as PEM containing the chain and private key.
 pub(crate) fn client_config_with_identity(
-    trust: Trust<'_>,
+    trust: &Trust,
     identity: Option<&str>,
 ) -> Result<ClientConfig, TrustError> {
     let provider = crypto_provider();
@@ -71,7 +71,7 @@ pub(crate) fn client_config_with_identity(
 }
 
 /// Like [`client_config`], but verifies the certificate against `address` instead of the server name.
-pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<ClientConfig, TrustError> {
+pub(crate) fn client_config_for(trust: &Trust, address: IpAddr) -> Result<ClientConfig, TrustError> {
     let mut config = client_config(trust)?;
     config.enable_sni = false;
     let Some(roots) = roots(trust)? else { return Ok(config) };
@@ -84,7 +84,7 @@ pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<Cli
 }
 
 /// Returns `None` if any certificate is accepted.
-fn roots(trust: Trust<'_>) -> Result<Option<RootCertStore>, TrustError> {
+fn roots(trust: &Trust) -> Result<Option<RootCertStore>, TrustError> {
     Ok(match trust {
         Trust::System => Some(system_roots()),
         Trust::Public => Some(with_public_roots(system_roots())),

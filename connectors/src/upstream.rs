@@ -33,7 +33,7 @@ async fn spawn_with_timeout<T: Send + 'static>(
 }
 
 /// Builds an HTTP client that never follows redirects, so that an OTP goes only to the intended server.
-fn client(trust: Trust<'_>, route: Route) -> Result<ClientBuilder, TrustError> {
+fn client(trust: &Trust, route: Route) -> Result<ClientBuilder, TrustError> {
     Ok(client_builder(client_config(trust)?, route).connect_timeout(CONNECT_TIMEOUT))
 }
 

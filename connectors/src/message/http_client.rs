@@ -101,7 +101,7 @@ pub(super) async fn build_client(
     redirects: Policy,
 ) -> Result<ProviderClient, ProviderError> {
     let trusted = settings.trust_setting().await?;
-    let tls = client_config_with_identity(trusted.as_trust(), identity.as_ref().map(SecretText::expose));
+    let tls = client_config_with_identity(&trusted, identity.as_ref().map(SecretText::expose));
     let proxies = Proxies::new(proxy);
     // A redirect can change the scheme.
     let redirects = Policy::custom({

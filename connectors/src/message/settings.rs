@@ -172,38 +172,20 @@ fn default_value_of(fields: &'static [Field], key: &str) -> &'static str {
     fields::by_key(fields, key).map_or("", Field::default_value)
 }
 
-/// The server certificates that a provider accepts.
-pub(super) enum TrustSetting {
-    System,
-    /// Trust only these CA certificates (PEM).
-    CustomCaOnly(String),
-    Any,
-}
-
-impl TrustSetting {
-    pub(super) fn as_trust(&self) -> Trust<'_> {
-        match self {
-            Self::System => Trust::System,
-            Self::CustomCaOnly(pem) => Trust::CustomCaOnly(pem),
-            Self::Any => Trust::Any,
-        }
-    }
-}
-
 impl Settings {
     /// Reads `SERVER_CERTIFICATE`, which is a boolean, the path of a file or directory on this node, or inline
     /// certificates. Unlike files, inline certificates are the same on every node.
-    pub(super) async fn trust_setting(&self) -> Result<TrustSetting, ProviderError> {
+    pub(super) async fn trust_setting(&self) -> Result<Trust, ProviderError> {
         let value = match self.value("SERVER_CERTIFICATE").or_else(|| self.value("server_certificate")) {
-            None | Some(Value::Bool(true)) => return Ok(TrustSetting::System),
-            Some(Value::Bool(false)) => return Ok(TrustSetting::Any),
+            None | Some(Value::Bool(true)) => return Ok(Trust::System),
+            Some(Value::Bool(false)) => return Ok(Trust::Any),
             Some(value) => as_text(value),
         };
         match value.trim() {
-            "" => Ok(TrustSetting::System),
-            text if text.eq_ignore_ascii_case("true") => Ok(TrustSetting::System),
-            text if text.eq_ignore_ascii_case("false") => Ok(TrustSetting::Any),
-            text => Ok(TrustSetting::CustomCaOnly(load_pem("SERVER_CERTIFICATE", text).await?)),
+            "" => Ok(Trust::System),
+            text if text.eq_ignore_ascii_case("true") => Ok(Trust::System),
+            text if text.eq_ignore_ascii_case("false") => Ok(Trust::Any),
+            text => Ok(Trust::CustomCaOnly(load_pem("SERVER_CERTIFICATE", text).await?)),
         }
     }
 

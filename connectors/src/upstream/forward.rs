@@ -158,7 +158,7 @@ impl Servers {
         if let Some(client) = &*cached {
             return Ok(client.clone());
         }
-        let client = super::client(if verify_tls { Trust::System } else { Trust::Any }, Route::Direct)?
+        let client = super::client(if verify_tls { &Trust::System } else { &Trust::Any }, Route::Direct)?
             .build()
             .map_err(|error| ForwardError::Client(error.without_url()))?;
         *cached = Some(client.clone());

@@ -119,7 +119,7 @@ impl YubicoServers {
         if let Some(client) = &*cached {
             return Ok(client.clone());
         }
-        let client = super::client(Trust::Public, Route::Environment)?
+        let client = super::client(&Trust::Public, Route::Environment)?
             .build()
             .map_err(|error| YubicoError::Client(error.without_url()))?;
         *cached = Some(client.clone());

@@ -270,7 +270,7 @@ async fn open_stream(
     if !account.uses_tls {
         return Ok(BufReader::new(Box::new(socket)));
     }
-    let config = client_config(settings.trust_setting().await?.as_trust()).map_err(refused_error)?;
+    let config = client_config(&settings.trust_setting().await?).map_err(refused_error)?;
     let name = ServerName::try_from(account.host.clone()).map_err(refused_error)?;
     let handshake = timeout(IO_TIMEOUT, TlsConnector::from(Arc::new(config)).connect(name, socket));
     let stream = handshake.await.unwrap_or_else(|elapsed| Err(elapsed.into())).map_err(|error| {

@@ -119,12 +119,12 @@ fn login(settings: &Settings, sender: &Address) -> (String, Login) {
 async fn tls_config(settings: &Settings) -> Result<Arc<ClientConfig>, ProviderError> {
     let trusted = settings.trust_setting().await?;
     let config = settings.identity().await.and_then(|identity| {
-        client_config_with_identity(trusted.as_trust(), identity.as_ref().map(SecretText::expose))
+        client_config_with_identity(&trusted, identity.as_ref().map(SecretText::expose))
             .map_err(|error| refused_error(error_chain(&error)))
     });
     match config {
         Err(problem) if !settings.is_test => {
-            let config = client_config(trusted.as_trust()).map_err(refused_error)?;
+            let config = client_config(&trusted).map_err(refused_error)?;
             tracing::warn!(%problem, "failed to load the client certificate; connecting without it");
             Ok(Arc::new(config))
         }

@@ -132,11 +132,10 @@ impl HttpClient {
     pub(super) async fn new(definition: &Definition<'_>) -> Result<Self, DefinitionError> {
         let invalid =
             |error: &dyn std::error::Error| DefinitionError::invalid("CACERTIFICATE", error.to_string());
-        let pem = definition.text("CACERTIFICATE").to_owned();
+        let pem = definition.text("CACERTIFICATE");
+        let trust = if pem.is_empty() { Trust::System } else { Trust::CustomCaOnly(pem.to_owned()) };
         // Loading the system trust store reads many files.
-        let tls = spawn_blocking(move || {
-            client_config(if pem.is_empty() { Trust::System } else { Trust::CustomCaOnly(&pem) })
-        });
+        let tls = spawn_blocking(move || client_config(&trust));
         let tls = tls.await.map_err(|error| invalid(&error))?.map_err(|error| invalid(&error))?;
         let builder = client_builder(tls, route(definition)?)
             .connect_timeout(CONNECT_TIMEOUT)

@@ -111,13 +111,13 @@ impl Connector {
         let trust = match (config.verify_certificates, config.ca.as_str()) {
             (false, _) => Trust::Any,
             (true, "") => Trust::System,
-            (true, pem) => Trust::CustomCaOnly(pem),
+            (true, pem) => Trust::CustomCaOnly(pem.to_owned()),
         };
         let (mut tls, mut tls_by_address) = (None, BTreeMap::new());
         if config.uses_tls() {
-            tls = Some(Arc::new(tls::client_config(trust)?));
+            tls = Some(Arc::new(tls::client_config(&trust)?));
             for address in config.uris.iter().filter_map(|uri| Server::parse(uri).ok()?.address) {
-                tls_by_address.insert(address, Arc::new(tls::client_config_for(trust, address.into())?));
+                tls_by_address.insert(address, Arc::new(tls::client_config_for(&trust, address.into())?));
             }
         }
         let (start_tls, should_verify) = (config.start_tls, config.verify_certificates);
