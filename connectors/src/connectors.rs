@@ -60,7 +60,7 @@ pub struct Connectors {
     directories: DirectoryGates,
     hasher: Hasher,
     yubico: YubicoServers,
-    forward: ForwardServers,
+    forward: Arc<ForwardServers>,
     messenger: Messenger,
 }
 
@@ -88,7 +88,7 @@ impl Connectors {
             directories: DirectoryGates::default(),
             hasher: Hasher::new(),
             yubico: YubicoServers::default(),
-            forward: ForwardServers::default(),
+            forward: Arc::default(),
             messenger: Messenger::new(root_dir.clone(), None),
             root_dir,
         }
@@ -265,11 +265,10 @@ impl Connectors {
             Question::HashPassword { password } => self.hash_admin(ticket, password.clone()).await?,
             Question::GenerateSigningKey => self.generate_key(ticket).await?,
             Question::ValidateYubico { urls, client_id, secret, otp } => {
-                let reply = self.yubico.verify(urls, client_id, secret, otp).await?;
-                Answer::Yubico { nonce: reply.nonce, body: reply.body }
+                self.yubico.verify(urls, client_id, secret, otp).await?
             }
             Question::ForwardLogin { servers, login } => {
-                Answer::Remote(self.forward.forward(servers, login).await?)
+                Answer::Remote(Arc::clone(&self.forward).forward(servers, login).await?)
             }
             Question::UsersById { resolver, user_ids, .. } => {
                 Answer::Users(self.users_by_id(resolver, user_ids, keyring).await?)

@@ -8,7 +8,8 @@ pub(crate) mod yubico;
 
 use std::time::Duration;
 
-use reqwest::{ClientBuilder, Url};
+use parking_lot::Mutex;
+use reqwest::{Client, Url};
 use tokio::time::timeout;
 use tracing::Instrument as _;
 
@@ -32,9 +33,28 @@ async fn spawn_with_timeout<T: Send + 'static>(
     timeout(max_wait, tokio::spawn(query.in_current_span())).await.ok()?.ok()
 }
 
-/// Builds an HTTP client that never follows redirects, so that an OTP goes only to the intended server.
-fn client(trust: &Trust, route: Route) -> Result<ClientBuilder, TrustError> {
-    Ok(client_builder(client_config(trust)?, route).connect_timeout(CONNECT_TIMEOUT))
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SetupError {
+    #[error(transparent)]
+    Tls(#[from] TrustError),
+    #[error("failed to set up the HTTP client")]
+    Client(#[source] reqwest::Error),
+}
+
+/// An HTTP client that is built on first use. It never follows redirects, so that an OTP goes only to the intended server.
+#[derive(Debug, Default)]
+struct LazyClient(Mutex<Option<Client>>);
+
+impl LazyClient {
+    fn get_or_build(&self, trust: &Trust, route: Route) -> Result<Client, SetupError> {
+        let mut cached = self.0.lock();
+        if let Some(client) = &*cached {
+            return Ok(client.clone());
+        }
+        let builder = client_builder(client_config(trust)?, route).connect_timeout(CONNECT_TIMEOUT);
+        let client = builder.build().map_err(|error| SetupError::Client(error.without_url()))?;
+        Ok(cached.insert(client).clone())
+    }
 }
 
 /// Returns the host and port of a URL, for messages. The rest of the URL may be secret.

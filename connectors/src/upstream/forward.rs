@@ -6,7 +6,6 @@ pub(super) mod http;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use reqwest::Url;
 use serde_json::Value;
 use tessera_core::decision::facts::{ForwardedLogin, RemoteReply, RemoteServer};
@@ -16,7 +15,7 @@ use tokio::time::Instant;
 pub(crate) use self::error::ForwardError;
 use self::http::HttpServer;
 use super::radius::{self, Outcome, Request, Server};
-use super::{TIMEOUT, host_and_port, spawn_with_timeout};
+use super::{LazyClient, TIMEOUT, host_and_port, spawn_with_timeout};
 use crate::http::Route;
 use crate::tls::Trust;
 use crate::upstream_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
@@ -25,39 +24,36 @@ type ForwardResult = Result<RemoteReply, ForwardError>;
 
 /// Forwarding state, shared with the tasks that send the requests.
 #[derive(Debug, Default)]
-pub(crate) struct ForwardServers(Arc<Servers>);
+pub(crate) struct ForwardServers {
+    radius: ServerHealth,
+    health: ServerHealth,
+    verifying_client: LazyClient,
+    insecure_client: LazyClient,
+}
 
 impl ForwardServers {
     /// Tries the servers in order until one accepts or rejects the login. Unresponsive servers are tried last.
-    pub(crate) async fn forward(&self, servers: &[RemoteServer], login: &ForwardedLogin) -> ForwardResult {
-        let all = Arc::clone(&self.0);
+    pub(crate) async fn forward(
+        self: Arc<Self>,
+        servers: &[RemoteServer],
+        login: &ForwardedLogin,
+    ) -> ForwardResult {
         let named: Vec<(ServerKey, RemoteServer)> =
-            servers.iter().map(|server| (all.server_key(server), server.clone())).collect();
+            servers.iter().map(|server| (self.server_key(server), server.clone())).collect();
         // Never shorten a configured timeout: it means that the server is known to be slow.
         let max_wait = match login.timeout_seconds {
             Some(_) => Duration::MAX,
-            None => all.health.login_timeout(&named, std::time::Instant::now()),
+            None => self.health.login_timeout(&named, std::time::Instant::now()),
         };
         let login = login.clone();
-        let query = async move { all.forward(named, &login).await };
+        let query = async move { self.query(named, &login).await };
         spawn_with_timeout(query, max_wait).await.unwrap_or(Err(ForwardError::NoResponse))
     }
 
     pub(crate) fn down_count(&self, now: std::time::Instant) -> usize {
-        self.0.health.down_count(now)
+        self.health.down_count(now)
     }
-}
 
-/// Holds the HTTP clients, which are created lazily, and tracks server health.
-#[derive(Debug, Default)]
-struct Servers {
-    radius: ServerHealth,
-    health: ServerHealth,
-    verifying_client: Mutex<Option<reqwest::Client>>,
-    insecure_client: Mutex<Option<reqwest::Client>>,
-}
-
-impl Servers {
     fn server_key(&self, server: &RemoteServer) -> ServerKey {
         match server {
             RemoteServer::Radius { host, port, secret, .. } => {
@@ -67,11 +63,7 @@ impl Servers {
         }
     }
 
-    async fn forward(
-        &self,
-        servers: Vec<(ServerKey, RemoteServer)>,
-        login: &ForwardedLogin,
-    ) -> ForwardResult {
+    async fn query(&self, servers: Vec<(ServerKey, RemoteServer)>, login: &ForwardedLogin) -> ForwardResult {
         let timeout = login.timeout_seconds.map_or(TIMEOUT, Duration::from_secs);
         let deadline = Instant::now() + timeout;
         let share = timeout / u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
@@ -80,11 +72,8 @@ impl Servers {
         // report that the OTP has already been used.
         let attempts = servers.iter().map(|(name, server)| {
             let is_http = matches!(server, RemoteServer::Http { .. });
-            (
-                name,
-                if is_http { timeout } else { share.max(UNRESPONSIVE_AFTER) },
-                self.attempt(server, login, deadline),
-            )
+            let delay = if is_http { timeout } else { share.max(UNRESPONSIVE_AFTER) };
+            (name, delay, self.attempt(server, login, deadline))
         });
         let outcome = self.health.query(attempts.collect(), login.transaction.is_some(), is_response).await;
         outcome.unwrap_or(Err(ForwardError::NoResponse))
@@ -142,7 +131,12 @@ impl Servers {
         deadline: Instant,
     ) -> ForwardResult {
         let url = Url::parse(url).map_err(|_| ForwardError::Url)?;
-        let server = HttpServer { client: self.client(verify_tls)?, url, deadline };
+        let client = if verify_tls {
+            self.verifying_client.get_or_build(&Trust::System, Route::Direct)?
+        } else {
+            self.insecure_client.get_or_build(&Trust::Any, Route::Direct)?
+        };
+        let server = HttpServer { client, url, deadline };
         match server.forward(login).await {
             // LinOTP and privacyIDEA each lack the other's endpoints.
             Err(ForwardError::Status(404)) if login.http.endpoint != Endpoint::Check => {
@@ -150,19 +144,6 @@ impl Servers {
             }
             reply => reply.map(RemoteReply::Http),
         }
-    }
-
-    fn client(&self, verify_tls: bool) -> Result<reqwest::Client, ForwardError> {
-        let slot = if verify_tls { &self.verifying_client } else { &self.insecure_client };
-        let mut cached = slot.lock();
-        if let Some(client) = &*cached {
-            return Ok(client.clone());
-        }
-        let client = super::client(if verify_tls { &Trust::System } else { &Trust::Any }, Route::Direct)?
-            .build()
-            .map_err(|error| ForwardError::Client(error.without_url()))?;
-        *cached = Some(client.clone());
-        Ok(client)
     }
 }
 

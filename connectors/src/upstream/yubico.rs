@@ -7,15 +7,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use reqwest::Url;
+use tessera_core::decision::facts::Answer;
 use tessera_core::secret::SecretText;
 use tessera_core::token::yubico_verdict;
 use tokio::time::Instant;
 
-use super::{TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
+use super::{LazyClient, SetupError, TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
 use crate::http::{Route, read_body};
-use crate::tls::{Trust, TrustError};
+use crate::tls::Trust;
 use crate::upstream_health::{ServerHealth, ServerReply};
 
 /// Delay before the request is also sent to the next server. This allows for a validation server waiting up to one
@@ -28,20 +28,11 @@ const NONCE_BYTES: usize = 16;
 /// Maximum length of a status. The longest one in the protocol has 21 characters.
 const STATUS_LEN_MAX: usize = 40;
 
-/// A request's parameters and the server's reply.
-#[derive(Debug)]
-pub(crate) struct YubicoReply {
-    pub(crate) nonce: String,
-    pub(crate) body: String,
-}
-
 /// Validation failed without a result. The messages never contain the OTP.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum YubicoError {
     #[error(transparent)]
-    Tls(#[from] TrustError),
-    #[error("failed to set up the HTTP client")]
-    Client(#[source] reqwest::Error),
+    Setup(#[from] SetupError),
     #[error("failed to get random bytes")]
     Entropy,
     #[error("yubico.url contains an invalid URL")]
@@ -60,10 +51,9 @@ pub(crate) enum YubicoError {
     NoResponse,
 }
 
-/// Holds the HTTP client, which is created lazily, and tracks server health.
 #[derive(Debug, Default)]
 pub(crate) struct YubicoServers {
-    client: Mutex<Option<reqwest::Client>>,
+    client: LazyClient,
     health: Arc<ServerHealth>,
 }
 
@@ -75,8 +65,9 @@ impl YubicoServers {
         client_id: &str,
         secret: &SecretText,
         otp: &SecretText,
-    ) -> Result<YubicoReply, YubicoError> {
-        let client = self.client()?;
+    ) -> Result<Answer, YubicoError> {
+        // The proxy environment variables apply, since Yubico's servers are on the internet.
+        let client = self.client.get_or_build(&Trust::Public, Route::Environment)?;
         let nonce = nonce()?;
         let query = [("nonce", nonce.as_str()), ("otp", otp.expose()), ("id", client_id)];
         let mut servers = Vec::with_capacity(urls.len());
@@ -104,7 +95,7 @@ impl YubicoServers {
             let servers = health.sort_by_health(servers);
             let attempts = servers.iter().map(|(name, target)| (name, HEDGE_DELAY, attempt(target)));
             let response = health.query(attempts.collect(), false, is_response).await;
-            response.unwrap_or(Err(YubicoError::NoResponse)).map(|body| YubicoReply { nonce, body })
+            response.unwrap_or(Err(YubicoError::NoResponse)).map(|body| Answer::Yubico { nonce, body })
         };
         spawn_with_timeout(request_future, max_wait).await.unwrap_or(Err(YubicoError::NoResponse))
     }
@@ -112,37 +103,28 @@ impl YubicoServers {
     pub(crate) fn down_count(&self, now: std::time::Instant) -> usize {
         self.health.down_count(now)
     }
-
-    /// Returns the HTTP client. It honours the proxy environment variables, since Yubico's servers are on the internet.
-    fn client(&self) -> Result<reqwest::Client, YubicoError> {
-        let mut cached = self.client.lock();
-        if let Some(client) = &*cached {
-            return Ok(client.clone());
-        }
-        let client = super::client(&Trust::Public, Route::Environment)?
-            .build()
-            .map_err(|error| YubicoError::Client(error.without_url()))?;
-        *cached = Some(client.clone());
-        Ok(client)
-    }
 }
 
 const fn is_response(response: &Result<String, YubicoError>) -> bool {
     !matches!(response, Err(YubicoError::NoResponse | YubicoError::Unreachable { .. }))
 }
 
+/// Returns the body of the reply. Errors omit the URL, because it contains the OTP.
 async fn validate(client: &reqwest::Client, target: &Url, deadline: Instant) -> Result<String, YubicoError> {
     let limit = deadline.saturating_duration_since(Instant::now());
-    let sent = client.get(target.clone()).timeout(limit).send().await;
-    read(sent.map_err(|error| request_error(&host_and_port(target.as_str()), &error))?).await
-}
-
-/// Converts a request error, omitting the URL because it contains the OTP.
-fn request_error(server: &str, error: &reqwest::Error) -> YubicoError {
-    if error.is_connect() {
-        return YubicoError::Unreachable { server: server.to_owned(), problem: root_cause(error) };
-    }
-    YubicoError::NoResponse
+    let response = match client.get(target.clone()).timeout(limit).send().await {
+        Ok(response) if response.status().is_success() => response,
+        Ok(response) => return Err(YubicoError::Status(response.status().as_u16())),
+        Err(error) if error.is_connect() => {
+            let server = host_and_port(target.as_str());
+            return Err(YubicoError::Unreachable { server, problem: root_cause(&error) });
+        }
+        Err(_) => return Err(YubicoError::NoResponse),
+    };
+    let mut body = Vec::new();
+    let is_whole =
+        read_body(response, &mut body, REPLY_BYTES_MAX).await.map_err(|_| YubicoError::NoResponse)?;
+    String::from_utf8(body).ok().filter(|_| is_whole).ok_or(YubicoError::Reply)
 }
 
 pub(super) fn inconclusive_error(server: &str, body: &str) -> YubicoError {
@@ -156,16 +138,6 @@ pub(super) fn inconclusive_error(server: &str, body: &str) -> YubicoError {
             YubicoError::Undecided(server.to_owned(), status)
         }
     }
-}
-
-async fn read(response: reqwest::Response) -> Result<String, YubicoError> {
-    if !response.status().is_success() {
-        return Err(YubicoError::Status(response.status().as_u16()));
-    }
-    let mut body = Vec::new();
-    let is_whole =
-        read_body(response, &mut body, REPLY_BYTES_MAX).await.map_err(|_| YubicoError::NoResponse)?;
-    String::from_utf8(body).ok().filter(|_| is_whole).ok_or(YubicoError::Reply)
 }
 
 fn nonce() -> Result<String, YubicoError> {

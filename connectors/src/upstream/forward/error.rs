@@ -1,15 +1,13 @@
 //! Why forwarding failed.
 
-use crate::tls::TrustError;
+use crate::upstream::SetupError;
 use crate::upstream::radius::RadiusError;
 
 /// Forwarding failed. The messages contain no passwords or secrets.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ForwardError {
     #[error(transparent)]
-    Tls(#[from] TrustError),
-    #[error("failed to set up the HTTP client")]
-    Client(#[source] reqwest::Error),
+    Setup(#[from] SetupError),
     #[error("forward_server contains an invalid URL")]
     Url,
     #[error("the server replied with HTTP status {0}")]
