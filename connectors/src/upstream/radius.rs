@@ -20,7 +20,7 @@ use zeroize::Zeroizing;
 
 use self::packet::{PendingRequest, decode, encode};
 pub(super) use self::packet::{RadiusError, Request};
-use crate::upstream_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
+use crate::upstream_health::{ServerHealth, ServerReply, UNRESPONSIVE_AFTER};
 
 /// Delay before the request is retransmitted and the host's next address is also tried.
 const RETRY_INTERVAL: Duration = UNRESPONSIVE_AFTER;
@@ -69,70 +69,73 @@ async fn authenticate_at(
     getrandom::fill(&mut random).map_err(|_| RadiusError::Entropy)?;
     let [identifier, authenticator @ ..] = random;
     let secret = server.secret.expose().as_bytes();
-    let packet = Zeroizing::new(encode(identifier, &authenticator, secret, request)?);
     let pending = PendingRequest { identifier, authenticator: &authenticator, secret };
-    let policy = SignaturePolicy { server, saw_unsigned: AtomicBool::new(false) };
-    let is_only_address = addresses.len() == 1;
-    let named = addresses.into_iter().map(|address| {
-        let name: ServerKey = health.key(address.to_string(), Some(server.secret));
-        (name, address)
-    });
+    let exchange = Exchange {
+        server,
+        packet: Zeroizing::new(encode(&pending, request)?),
+        pending,
+        deadline,
+        has_one_address: addresses.len() == 1,
+        saw_unsigned: AtomicBool::new(false),
+    };
+    let named = addresses.into_iter().map(|to| (health.key(to.to_string(), Some(server.secret)), to));
     let addresses = health.sort_by_health(named.collect());
-    let attempts = addresses.iter().map(|(name, address)| {
-        (name, RETRY_INTERVAL, exchange(*address, &packet, &pending, &policy, (deadline, is_only_address)))
-    });
-    if let Some(Some(reply)) =
-        health.query(attempts.collect(), request.state.is_some(), Option::is_some).await
-    {
-        return Ok(Outcome::Reply(reply));
-    }
-    Ok(if policy.saw_unsigned.load(Ordering::Relaxed) { Outcome::Unsigned } else { Outcome::NoResponse })
+    let attempts = addresses.iter().map(|(name, address)| (name, RETRY_INTERVAL, exchange.send_to(*address)));
+    let reply = health.query(attempts.collect(), request.state.is_some(), Option::is_some).await;
+    Ok(match reply.flatten() {
+        Some(reply) => Outcome::Reply(reply),
+        None if exchange.saw_unsigned.load(Ordering::Relaxed) => Outcome::Unsigned,
+        None => Outcome::NoResponse,
+    })
 }
 
-/// Sends the request to one address, retransmitting until the deadline. If the port is closed, the exchange fails
-/// immediately, unless there is no other address to try. In that case, retransmission continues because the server may
-/// still be starting.
-async fn exchange(
-    address: SocketAddr,
-    packet: &[u8],
-    pending: &PendingRequest<'_>,
-    policy: &SignaturePolicy<'_>,
-    (end, is_only): (Instant, bool),
-) -> ServerReply<Option<RemoteReply>> {
-    let Ok(socket) = connect(address).await else { return ServerReply::Inconclusive(None) };
-    while Instant::now() < end {
-        let until = end.min(Instant::now() + RETRY_INTERVAL);
-        let sent = socket.send(packet).await;
-        match timeout_at(until, receive(&socket, pending, policy)).await {
-            Ok(Some(RemoteReply::Rejected)) => return ServerReply::Reject(Some(RemoteReply::Rejected)),
-            Ok(Some(reply)) => return ServerReply::Accept(Some(reply)),
-            Ok(None) if is_only && sent.is_ok() => sleep_until(until).await,
-            Ok(None) => break,
-            Err(_) => {}
-        }
-    }
-    ServerReply::Inconclusive(None)
-}
-
-/// Decides whether to accept replies without a Message-Authenticator.
-struct SignaturePolicy<'a> {
+/// One request to the addresses of a server.
+struct Exchange<'a> {
     server: &'a Server<'a>,
+    packet: Zeroizing<Vec<u8>>,
+    pending: PendingRequest<'a>,
+    deadline: Instant,
+    has_one_address: bool,
     saw_unsigned: AtomicBool,
 }
 
-impl SignaturePolicy<'_> {
-    fn accepts(&self, is_signed: bool) -> bool {
-        if is_signed || !self.server.must_sign {
-            return true;
+impl Exchange<'_> {
+    /// Sends the request to one address, retransmitting until the deadline. If the port is closed, the exchange fails
+    /// immediately, unless there is no other address to try. In that case, retransmission continues because the server may
+    /// still be starting.
+    async fn send_to(&self, address: SocketAddr) -> ServerReply<Option<RemoteReply>> {
+        let Ok(socket) = connect(address).await else { return ServerReply::Inconclusive(None) };
+        while Instant::now() < self.deadline {
+            let until = self.deadline.min(Instant::now() + RETRY_INTERVAL);
+            let sent = socket.send(&self.packet).await;
+            match timeout_at(until, self.receive(&socket)).await {
+                Ok(Some(RemoteReply::Rejected)) => return ServerReply::Reject(Some(RemoteReply::Rejected)),
+                Ok(Some(reply)) => return ServerReply::Accept(Some(reply)),
+                Ok(None) if self.has_one_address && sent.is_ok() => sleep_until(until).await,
+                Ok(None) => break,
+                Err(_) => {}
+            }
         }
-        if !self.saw_unsigned.swap(true, Ordering::Relaxed) {
-            let Server { host, port, .. } = *self.server;
-            tracing::warn!(
-                server = %format_args!("{host}:{port}"),
-                "ignoring RADIUS reply without Message-Authenticator: it may be forged"
-            );
+        ServerReply::Inconclusive(None)
+    }
+
+    /// Returns the first authentic reply and ignores others (RFC 2865, section 3). Returns `None` on a socket error.
+    async fn receive(&self, socket: &UdpSocket) -> Option<RemoteReply> {
+        let mut buffer = vec![0_u8; PACKET_MAX];
+        loop {
+            let length = socket.recv(&mut buffer).await.ok()?;
+            let Some((reply, is_signed)) = decode(buffer.get(..length)?, &self.pending) else { continue };
+            if is_signed || !self.server.must_sign {
+                return Some(reply);
+            }
+            if !self.saw_unsigned.swap(true, Ordering::Relaxed) {
+                let Server { host, port, .. } = *self.server;
+                tracing::warn!(
+                    server = %format_args!("{host}:{port}"),
+                    "ignoring RADIUS reply without Message-Authenticator: it may be forged"
+                );
+            }
         }
-        false
     }
 }
 
@@ -143,23 +146,6 @@ async fn connect(address: SocketAddr) -> std::io::Result<UdpSocket> {
     };
     socket.connect(address).await?;
     Ok(socket)
-}
-
-/// Returns the first authentic reply and ignores others (RFC 2865, section 3). Returns `None` on a socket error.
-async fn receive(
-    socket: &UdpSocket,
-    pending: &PendingRequest<'_>,
-    policy: &SignaturePolicy<'_>,
-) -> Option<RemoteReply> {
-    let mut buffer = vec![0_u8; PACKET_MAX];
-    loop {
-        let length = socket.recv(&mut buffer).await.ok()?;
-        if let Some((reply, is_signed)) = buffer.get(..length).and_then(|packet| decode(packet, pending))
-            && policy.accepts(is_signed)
-        {
-            return Some(reply);
-        }
-    }
 }
 
 #[cfg(test)]

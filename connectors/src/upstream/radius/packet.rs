@@ -39,25 +39,19 @@ pub(super) struct PendingRequest<'a> {
     pub(super) secret: &'a [u8],
 }
 
-pub(super) fn encode(
-    identifier: u8,
-    authenticator: &[u8; 16],
-    secret: &[u8],
-    request: &Request<'_>,
-) -> Result<Vec<u8>, RadiusError> {
+pub(super) fn encode(pending: &PendingRequest<'_>, request: &Request<'_>) -> Result<Vec<u8>, RadiusError> {
     let long = |field| move |_| RadiusError::TooLong(field);
-    let mut packet = PacketBuilder::new(ACCESS_REQUEST, identifier, *authenticator, secret);
+    let mut packet =
+        PacketBuilder::new(ACCESS_REQUEST, pending.identifier, *pending.authenticator, pending.secret);
     packet.add(USER_NAME, request.user.as_bytes()).map_err(long("login"))?;
     packet.add_password(request.password.expose().as_bytes()).map_err(long("password"))?;
     packet.add(NAS_IDENTIFIER, request.nas_identifier.as_bytes()).map_err(long("NAS identifier"))?;
-    match request.client {
-        Some(IpAddr::V4(address)) => {
-            packet.add(NAS_IP_ADDRESS, &address.octets()).map_err(long("address"))?;
-        }
-        Some(IpAddr::V6(address)) => {
-            packet.add(NAS_IPV6_ADDRESS, &address.octets()).map_err(long("address"))?;
-        }
-        None => {}
+    if let Some(address) = request.client {
+        let added = match address {
+            IpAddr::V4(address) => packet.add(NAS_IP_ADDRESS, &address.octets()),
+            IpAddr::V6(address) => packet.add(NAS_IPV6_ADDRESS, &address.octets()),
+        };
+        added.map_err(long("address"))?;
     }
     if let Some(state) = request.state {
         packet.add(STATE, &state_bytes(state)).map_err(long("state"))?;
