@@ -26,8 +26,8 @@ use crate::message::error::DeliveryError;
 use crate::message::last_delivery::LastDeliveries;
 use crate::resolver::failed_servers::FailedServers;
 use crate::resolver::{
-    Definition, Entra, HttpResolver, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver,
-    ResolverError, ResolverFuture, Scim, SqlResolver, UserIdResolver, prove,
+    Definition, Entra, HttpResolver, LdapResolver, ManagedResolver, PasswdResolver, ResolverError,
+    ResolverFuture, Scim, SqlResolver, UserIdResolver, file_path, prove,
 };
 use crate::resolver_cache::{PendingLoad, ResolverCache};
 use crate::roster_cache::RosterCache;
@@ -421,27 +421,23 @@ impl Connectors {
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
         let name = requested.spec.resolver();
         let definition = Definition::new(name.as_str(), requested, keyring);
+        let misconfigured = |error| definition.misconfigured(error);
         Ok(match requested.definition.kind {
             ResolverKind::Passwd if requested.definition.parameters.contains_key(CONTENT_PARAMETER) => {
-                let content =
-                    definition.secret(CONTENT_PARAMETER).map_err(|error| definition.misconfigured(error))?;
-                let name = name.to_string();
-                Arc::new(
-                    pending
-                        .finish(&requested.definition, move || PasswdResolver::from_text(&name, &content))
-                        .await??,
-                )
+                let (name, content) =
+                    (name.to_string(), definition.secret(CONTENT_PARAMETER).map_err(misconfigured)?);
+                let read = move || PasswdResolver::from_text(&name, &content);
+                Arc::new(pending.finish(&requested.definition, read).await??)
             }
             ResolverKind::Passwd => {
-                let file_name =
-                    definition.required("fileName").map_err(|error| definition.misconfigured(error))?;
-                let config = PasswdConfig {
-                    name: name.to_string(),
-                    file_name: file_name.to_owned(),
-                    root_dir: self.root_dir.clone(),
-                };
+                let file_name = definition.required("fileName").map_err(misconfigured)?;
+                let (name, path) = (name.to_string(), file_path(&self.root_dir, file_name));
                 let read = move || {
-                    if must_work { PasswdResolver::open(&config) } else { Ok(PasswdResolver::new(&config)) }
+                    if must_work {
+                        PasswdResolver::open(&name, path)
+                    } else {
+                        Ok(PasswdResolver::new(&name, path))
+                    }
                 };
                 Arc::new(pending.finish(&requested.definition, read).await??)
             }

@@ -46,11 +46,11 @@ use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 
-pub(crate) use definition::Definition;
+pub(crate) use definition::{Definition, file_path};
 pub(crate) use http::{Entra, HttpResolver, Scim};
 pub(crate) use ldap::LdapResolver;
 pub(crate) use managed::ManagedResolver;
-pub use passwd::{FILE_BYTES_MAX, FILE_CHECK_INTERVAL, LoadError, PasswdConfig, PasswdResolver};
+pub use passwd::{FILE_BYTES_MAX, FILE_CHECK_INTERVAL, LoadError, PasswdResolver};
 pub use proof::Inspection;
 pub(crate) use proof::prove;
 pub(crate) use sql::SqlResolver;

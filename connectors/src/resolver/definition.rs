@@ -16,7 +16,7 @@ use super::ResolverError;
 const ROOT_PLACEHOLDER: &str = "%(here)s";
 
 /// Resolves a file name relative to the node's root directory.
-pub(super) fn file_path(root_dir: &Path, name: &str) -> PathBuf {
+pub(crate) fn file_path(root_dir: &Path, name: &str) -> PathBuf {
     // The root directory may itself be relative, so it must not be put in front twice.
     let (name, root) = (name.trim(), root_dir.to_string_lossy());
     let path = name.replace(ROOT_PLACEHOLDER, &root);

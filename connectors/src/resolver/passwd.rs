@@ -28,7 +28,6 @@ use tessera_core::user::{UserEntry, UserId};
 use self::file::Snapshot;
 pub use self::file::{FILE_BYTES_MAX, LoadError};
 use self::table::{InvalidLine, Table};
-use super::definition::file_path;
 use super::{Inspection, ResolverError, ResolverFuture, UserIdResolver, only_user};
 use crate::password::{HashSource, HashSurvey};
 
@@ -36,22 +35,6 @@ use crate::password::{HashSource, HashSurvey};
 pub const FILE_CHECK_INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
 
 const INTERVAL_MS: u64 = 250;
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PasswdConfig {
-    pub name: String,
-    /// The `fileName` parameter, which may contain `%(here)s`. Relative paths are resolved against `root_dir`.
-    pub file_name: String,
-    /// The node's root directory, which replaces `%(here)s`.
-    pub root_dir: PathBuf,
-}
-
-impl PasswdConfig {
-    /// Returns the file name with the placeholder filled in.
-    fn path(&self) -> PathBuf {
-        file_path(&self.root_dir, &self.file_name)
-    }
-}
 
 /// A resolver that reads a password file. Cloning is cheap and shares the loaded file.
 #[derive(Debug, Clone)]
@@ -65,10 +48,9 @@ impl PasswdResolver {
     /// An unusable file is not an error here. Lookups report the reason, and the resolver checks the file again after
     /// [`FILE_CHECK_INTERVAL`], so that it recovers automatically.
     #[must_use]
-    pub fn new(config: &PasswdConfig) -> Self {
-        let path = config.path();
-        let snapshot = file::load(&path, &config.name);
-        Self::with_snapshot(&config.name, path, snapshot, true)
+    pub fn new(name: &str, path: PathBuf) -> Self {
+        let snapshot = file::load(&path, name);
+        Self::with_snapshot(name, path, snapshot, true)
     }
 
     fn with_snapshot(name: &str, path: PathBuf, snapshot: Snapshot, is_file: bool) -> Self {
@@ -90,8 +72,8 @@ impl PasswdResolver {
     ///
     /// The resolver is unavailable when the file cannot be read, and misconfigured when it is
     /// not a regular file, exceeds [`FILE_BYTES_MAX`] or has no valid lines.
-    pub fn open(config: &PasswdConfig) -> Result<Self, ResolverError> {
-        let resolver = Self::new(config);
+    pub fn open(name: &str, path: PathBuf) -> Result<Self, ResolverError> {
+        let resolver = Self::new(name, path);
         resolver.store.table()?;
         Ok(resolver)
     }
@@ -296,6 +278,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
+    use crate::resolver::file_path;
 
     #[test]
     fn one_caller_per_interval_checks_the_file() {
@@ -309,10 +292,7 @@ mod tests {
 
     #[test]
     fn placeholder_and_relative_paths_resolve_to_root_directory() {
-        let path = |file_name: &str| {
-            let (name, root_dir) = ("files".to_owned(), PathBuf::from("/srv/tessera"));
-            PasswdConfig { name, file_name: file_name.to_owned(), root_dir }.path()
-        };
+        let path = |file_name: &str| file_path(Path::new("/srv/tessera"), file_name);
         for name in ["%(here)s/users", "users"] {
             assert_eq!(file_path(Path::new("node-1"), name), Path::new("node-1/users"));
         }

@@ -7,7 +7,7 @@ use std::time::Instant;
 use tempfile::TempDir;
 use tessera_connectors::password::{HashSource, PasswordVerdict, UnusableHash, check_password};
 use tessera_connectors::resolver::{
-    FILE_BYTES_MAX, PasswdConfig, PasswdResolver, PasswordCheck, ResolverError, UserIdResolver,
+    FILE_BYTES_MAX, PasswdResolver, PasswordCheck, ResolverError, UserIdResolver,
 };
 use tessera_core::decision::facts::{Answer, Question, ResolverTest, SearchTerm};
 use tessera_core::record::ResolverKind;
@@ -27,18 +27,14 @@ erin:!locked:e-7:100:100%_real
   frank:abJnggxhB/yWI:1005:100:Frank:a:b:c:d:e\r
 ";
 
-fn config(dir: &TempDir) -> PasswdConfig {
-    PasswdConfig {
-        name: "files".to_owned(),
-        file_name: "%(here)s/users".to_owned(),
-        root_dir: dir.path().to_owned(),
-    }
+fn open(dir: &TempDir) -> Result<PasswdResolver, ResolverError> {
+    PasswdResolver::open("files", dir.path().join("users"))
 }
 
 fn resolver(content: &str) -> (TempDir, PasswdResolver) {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("users"), content).unwrap();
-    let resolver = PasswdResolver::open(&config(&dir)).unwrap();
+    let resolver = open(&dir).unwrap();
     (dir, resolver)
 }
 
@@ -177,7 +173,7 @@ async fn a_shared_id_has_no_password_and_affects_no_other_user() {
 async fn an_invalid_line_fails_only_the_lookups_that_it_may_answer() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("users"), b"short:x:5\nb\xf6b:x:1:1:\n:x:2:1:\ngood::4:1:\n").unwrap();
-    let resolver = PasswdResolver::open(&config(&dir)).unwrap();
+    let resolver = open(&dir).unwrap();
     assert_eq!(
         warning(&dir).await,
         (1, "invalid lines: 3, starting at line 1 (fewer than five fields)".into())
@@ -202,17 +198,17 @@ fn assert_rejected(result: &Result<PasswdResolver, ResolverError>, misconfigured
 fn unusable_files_are_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let users = dir.path().join("users");
-    assert_rejected(&PasswdResolver::open(&config(&dir)), false);
+    assert_rejected(&open(&dir), false);
     for content in ["", "# nobody\n\n", "a:b:c\nd\n"] {
         fs::write(&users, content).unwrap();
-        assert_rejected(&PasswdResolver::open(&config(&dir)), true);
+        assert_rejected(&open(&dir), true);
     }
     let file = File::create(&users).unwrap();
     file.set_len(FILE_BYTES_MAX + 1).unwrap();
-    assert_rejected(&PasswdResolver::open(&config(&dir)), true);
+    assert_rejected(&open(&dir), true);
     fs::remove_file(&users).unwrap();
     fs::create_dir(&users).unwrap();
-    assert_rejected(&PasswdResolver::open(&config(&dir)), true);
+    assert_rejected(&open(&dir), true);
 }
 
 #[tokio::test]
@@ -278,7 +274,7 @@ async fn symbolic_links_are_followed() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("real"), "alice:x:1:1:\n").unwrap();
     std::os::unix::fs::symlink(dir.path().join("real"), dir.path().join("users")).unwrap();
-    let resolver = PasswdResolver::open(&config(&dir)).unwrap();
+    let resolver = open(&dir).unwrap();
     assert_eq!(uid_of(&resolver, "alice").await.as_deref(), Some("1"));
 }
 

@@ -276,30 +276,27 @@ fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
 /// One condition of a search.
 #[derive(Debug)]
 enum Criterion {
-    Login(TextPattern),
-    /// Matches against the raw GECOS field. Used for searches by `description` and, as in LinOTP, by `email`.
-    Gecos(TextPattern),
-    /// Matches one part of the GECOS field.
-    GecosField(for<'a> fn(&Gecos<'a>) -> &'a str, TextPattern),
-    Uid(NumberPattern),
-    /// Matches nothing. Used for a user ID pattern that is not numeric.
-    Never,
+    Text(fn(&User) -> &str, TextPattern),
+    /// A pattern that is not numeric matches nothing.
+    Uid(Option<NumberPattern>),
     /// Matches everything. Used for unknown fields, because browsers send extra parameters.
     Always,
 }
 
 impl Criterion {
     fn parse(field: &str, pattern: &str) -> Self {
-        match field.to_lowercase().as_str() {
-            "username" => Self::Login(TextPattern::parse(pattern)),
-            "userid" => NumberPattern::parse(pattern).map_or(Self::Never, Self::Uid),
-            "description" | "email" => Self::Gecos(TextPattern::parse(pattern)),
-            "givenname" => Self::GecosField(|gecos| gecos.givenname, TextPattern::parse(pattern)),
-            "surname" => Self::GecosField(|gecos| gecos.surname, TextPattern::parse(pattern)),
-            "mobile" => Self::GecosField(|gecos| gecos.mobile, TextPattern::parse(pattern)),
-            "phone" => Self::GecosField(|gecos| gecos.phone, TextPattern::parse(pattern)),
-            _ => Self::Always,
-        }
+        let read: fn(&User) -> &str = match field.to_lowercase().as_str() {
+            "userid" => return Self::Uid(NumberPattern::parse(pattern)),
+            "username" => |user| &user.login,
+            // As in LinOTP, `email` searches the whole GECOS field.
+            "description" | "email" => |user| &user.gecos,
+            "givenname" => |user| Gecos::parse(&user.gecos).givenname,
+            "surname" => |user| Gecos::parse(&user.gecos).surname,
+            "mobile" => |user| Gecos::parse(&user.gecos).mobile,
+            "phone" => |user| Gecos::parse(&user.gecos).phone,
+            _ => return Self::Always,
+        };
+        Self::Text(read, TextPattern::parse(pattern))
     }
 
     /// Returns the criteria for a term. At least one of them must match.
@@ -315,11 +312,8 @@ impl Criterion {
 
     fn matches(&self, user: &User) -> bool {
         match self {
-            Self::Login(pattern) => pattern.matches(&user.login),
-            Self::Gecos(pattern) => pattern.matches(&user.gecos),
-            Self::Uid(pattern) => pattern.matches(&user.uid),
-            Self::GecosField(part, pattern) => pattern.matches(part(&Gecos::parse(&user.gecos))),
-            Self::Never => false,
+            Self::Text(read, pattern) => pattern.matches(read(user)),
+            Self::Uid(pattern) => pattern.as_ref().is_some_and(|pattern| pattern.matches(&user.uid)),
             Self::Always => true,
         }
     }
