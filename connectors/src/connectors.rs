@@ -13,8 +13,7 @@ use tessera_core::record::ResolverKind;
 use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::resolver::resolver_name::ResolverRef;
 use tessera_core::secret::Keyring;
-use tessera_core::user::group::VisibleGroups;
-use tessera_core::user::{UserEntry, UserId};
+use tessera_core::user::UserId;
 
 use crate::admission::{Bottleneck, Sender, Ticket, TurnedAway};
 use crate::directory_gates::{CallKind, DirectoryGates};
@@ -120,14 +119,15 @@ impl Connectors {
         question: &Question,
         keyring: &Keyring,
     ) -> Result<Answer, Bottleneck> {
+        let inquiry = Inquiry { connectors: self, ticket, keyring };
         // Fast paths for the questions of an ordinary login. The future for the others is tens of KB in size, so it is
         // boxed.
         let result = if let Question::UserByLogin { resolver, login } = question {
-            self.by_login(ticket, resolver, login, keyring).await
+            inquiry.by_login(resolver, login).await
         } else if let Question::CheckPassword { resolver, user_id, password } = question {
-            self.check_password(ticket, resolver, user_id, password, keyring).await
+            inquiry.check_password(resolver, user_id, password).await
         } else {
-            self.answer_boxed(ticket, question, keyring).await
+            inquiry.answer_boxed(question).await
         };
         result.or_else(|error| match &error {
             ConnectorError::Busy(bottleneck) => Err(*bottleneck),
@@ -141,15 +141,6 @@ impl Connectors {
             | ConnectorError::Forward(_)
             | ConnectorError::Interrupted(_) => Ok(Answer::Unavailable(error_chain(&error))),
         })
-    }
-
-    fn answer_boxed<'a>(
-        &'a self,
-        ticket: &'a Ticket,
-        question: &'a Question,
-        keyring: &'a Keyring,
-    ) -> BoxFuture<'a, Result<Answer, ConnectorError>> {
-        Box::pin(self.try_answer(ticket, question, keyring))
     }
 
     /// Returns when a lookup last timed out, if the resolver is down.
@@ -205,74 +196,77 @@ impl Connectors {
     pub fn delivery_attempts<'a>(&'a self, message: &'a OutgoingMessage) -> DeliveryAttempts<'a> {
         DeliveryAttempts::new(&self.messenger, message)
     }
+}
 
-    async fn try_answer(
-        &self,
-        ticket: &Ticket,
-        question: &Question,
-        keyring: &Keyring,
-    ) -> Result<Answer, ConnectorError> {
+/// What every step towards one answer needs.
+struct Inquiry<'a> {
+    connectors: &'a Connectors,
+    ticket: &'a Ticket,
+    keyring: &'a Keyring,
+}
+
+type AnswerResult = Result<Answer, ConnectorError>;
+
+impl Inquiry<'_> {
+    fn answer_boxed<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, AnswerResult> {
+        Box::pin(self.try_answer(question))
+    }
+
+    async fn try_answer(&self, question: &Question) -> AnswerResult {
         Ok(match question {
-            Question::UserByLogin { resolver, login } => {
-                self.by_login(ticket, resolver, login, keyring).await?
-            }
-            Question::UserById { resolver, user_id } => {
-                Answer::User(self.user_by_id(ticket, resolver, user_id, keyring).await?)
-            }
+            Question::UserByLogin { resolver, login } => self.by_login(resolver, login).await?,
+            Question::UserById { resolver, user_id } => self.user_by_id(resolver, user_id).await?,
             Question::CheckPassword { resolver, user_id, password } => {
-                self.check_password(ticket, resolver, user_id, password, keyring).await?
+                self.check_password(resolver, user_id, password).await?
             }
             Question::PasswordCheckHealth { resolver } => self.password_check_health(resolver),
             Question::PasswordFingerprint { resolver, user_id } => {
-                self.fingerprint(ticket, resolver, user_id, keyring).await?
+                self.fingerprint(resolver, user_id).await?
             }
             Question::InspectPasswordHash { resolver, user_id } => {
-                self.inspect_hash(ticket, resolver, user_id, keyring).await?
+                self.inspect_hash(resolver, user_id).await?
             }
             Question::SearchUsers { resolver, terms } => {
-                let opened = self.resolver(resolver, keyring).await?;
-                search_answer(self.directories.list(resolver, opened.search(terms)).await?)
+                let opened = self.resolver(resolver).await?;
+                let (users, is_truncated) =
+                    self.connectors.directories.list(resolver, opened.search(terms)).await?;
+                if is_truncated { Answer::TruncatedUsers(users) } else { Answer::Users(users) }
             }
             Question::Roster { resolver, freshness } => {
-                self.rosters.get(resolver, self.resolver(resolver, keyring).await?, *freshness).await
+                self.connectors.rosters.get(resolver, self.resolver(resolver).await?, *freshness).await
             }
-            Question::UserGroups { resolver, user_id } => {
-                self.user_groups(ticket, resolver, user_id, keyring).await?
-            }
+            Question::UserGroups { resolver, user_id } => self.user_groups(resolver, user_id).await?,
             Question::GroupIsReadable { resolver, id } => {
-                let opened = self.resolver(resolver, keyring).await?;
-                Answer::Verdict(self.look_up(ticket, resolver, || opened.can_read_group(id)).await?)
+                let opened = self.resolver(resolver).await?;
+                Answer::Verdict(self.look_up(resolver, || opened.can_read_group(id)).await?)
             }
             Question::GroupIsHidden { resolver, group, gap } => {
-                let opened = self.resolver(resolver, keyring).await?;
-                Answer::Verdict(self.look_up(ticket, resolver, || opened.hides_group(group, *gap)).await?)
+                let opened = self.resolver(resolver).await?;
+                Answer::Verdict(self.look_up(resolver, || opened.hides_group(group, *gap)).await?)
             }
             Question::LoadResolver { resolver } => {
                 // The definition might never be stored, so the resolver is not cached.
-                self.open(resolver, keyring, true, &mut PendingLoad::default()).await?;
+                self.open(resolver, true, &mut PendingLoad::default()).await?;
                 Answer::Loaded
             }
-            Question::TestResolver { resolver } => self.test(resolver, keyring).await?,
+            Question::TestResolver { resolver } => {
+                let opened = self.resolver(resolver).await?;
+                Answer::ResolverTested(prove(resolver.spec.resolver().as_str(), &*opened).await?)
+            }
             Question::TestProvider { channel, provider, content } => Answer::ProviderTested(
-                self.messenger.test(*channel, provider, content.as_deref(), keyring).await,
+                self.connectors.messenger.test(*channel, provider, content.as_deref(), self.keyring).await,
             ),
-            Question::VerifyPasswordHash { hash, password } => {
-                self.verify_admin(ticket, hash, password).await?
-            }
-            Question::VerifyForeignHash { hash, password } => {
-                self.verify_foreign(ticket, hash, password).await?
-            }
-            Question::HashPassword { password } => self.hash_admin(ticket, password.clone()).await?,
-            Question::GenerateSigningKey => self.generate_key(ticket).await?,
+            Question::VerifyPasswordHash { hash, password } => self.verify_admin(hash, password).await?,
+            Question::VerifyForeignHash { hash, password } => self.verify_foreign(hash, password).await?,
+            Question::HashPassword { password } => self.hash_admin(password.clone()).await?,
+            Question::GenerateSigningKey => Answer::SigningKey(self.hash(rsa_key::generate_base64).await??),
             Question::ValidateYubico { urls, client_id, secret, otp } => {
-                self.yubico.verify(urls, client_id, secret, otp).await?
+                self.connectors.yubico.verify(urls, client_id, secret, otp).await?
             }
             Question::ForwardLogin { servers, login } => {
-                Answer::Remote(Arc::clone(&self.forward).forward(servers, login).await?)
+                Answer::Remote(Arc::clone(&self.connectors.forward).forward(servers, login).await?)
             }
-            Question::UsersById { resolver, user_ids, .. } => {
-                Answer::Users(self.users_by_id(resolver, user_ids, keyring).await?)
-            }
+            Question::UsersById { resolver, user_ids, .. } => self.users_by_id(resolver, user_ids).await?,
             // The node handles queueing itself.
             Question::ListPermit { .. } | Question::Reserve { .. } => Answer::Loaded,
             Question::VerifySignature { public_key, message, signature } => {
@@ -281,115 +275,82 @@ impl Connectors {
         })
     }
 
-    async fn test(&self, resolver: &ResolverRef, keyring: &Keyring) -> Result<Answer, ConnectorError> {
-        let opened = self.resolver(resolver, keyring).await?;
-        Ok(Answer::ResolverTested(prove(resolver.spec.resolver().as_str(), &*opened).await?))
-    }
-
-    async fn user_groups(
-        &self,
-        ticket: &Ticket,
-        resolver: &ResolverRef,
-        id: &UserId,
-        keyring: &Keyring,
-    ) -> Result<Answer, ConnectorError> {
-        let opened = self.resolver(resolver, keyring).await?;
-        Ok(groups_answer(self.look_up(ticket, resolver, || opened.user_groups(id)).await?))
-    }
-
-    async fn generate_key(&self, ticket: &Ticket) -> Result<Answer, ConnectorError> {
-        Ok(Answer::SigningKey(self.hash(ticket, rsa_key::generate_base64).await??))
+    async fn user_groups(&self, resolver: &ResolverRef, id: &UserId) -> AnswerResult {
+        let opened = self.resolver(resolver).await?;
+        Ok(match self.look_up(resolver, || opened.user_groups(id)).await? {
+            Some(groups) => Answer::Groups(groups),
+            // The request may still use the entry of a user who has vanished, so the groups are unknown rather than empty.
+            None => Answer::ResolverFailed(ResolverFailure::other("the user no longer exists")),
+        })
     }
 
     async fn look_up<'a, T>(
         &self,
-        ticket: &Ticket,
         resolver: &ResolverRef,
         call: impl FnOnce() -> ResolverFuture<'a, T>,
     ) -> Result<T, ConnectorError> {
-        Ok(self.directories.call(resolver, CallKind::Lookup, ticket, call).await??)
+        Ok(self.connectors.directories.call(resolver, CallKind::Lookup, self.ticket, call).await??)
     }
 
-    async fn by_login(
-        &self,
-        ticket: &Ticket,
-        resolver: &ResolverRef,
-        login: &str,
-        keyring: &Keyring,
-    ) -> Result<Answer, ConnectorError> {
+    async fn by_login(&self, resolver: &ResolverRef, login: &str) -> AnswerResult {
         let key = LookupKey::Login(login.into());
-        if let Some(user) = self.users.get(resolver, &key, Instant::now()) {
+        if let Some(user) = self.connectors.users.get(resolver, &key, Instant::now()) {
             return Ok(Answer::User(Some(user)));
         }
-        let opened = self.resolver(resolver, keyring).await?;
+        let opened = self.resolver(resolver).await?;
         let probe = || -> ResolverFuture<'static, _> {
             let (opened, login) = (Arc::clone(&opened), login.to_owned());
             Box::pin(async move { opened.find_by_login(&login).await })
         };
-        let mut users = match self.directories.probe_while_down(resolver, probe).await {
+        let mut users = match self.connectors.directories.probe_while_down(resolver, probe).await {
             Some(result) => result?,
-            None => self.look_up(ticket, resolver, || opened.find_by_login(login)).await?,
+            None => self.look_up(resolver, || opened.find_by_login(login)).await?,
         };
         let unique_user = users.first().filter(|_| users.len() == 1);
-        self.users.put(resolver, key, unique_user, Instant::now());
+        self.connectors.users.put(resolver, key, unique_user, Instant::now());
         Ok(if users.len() > 1 { Answer::Users(users) } else { Answer::User(users.pop()) })
     }
 
-    async fn user_by_id(
-        &self,
-        ticket: &Ticket,
-        resolver: &ResolverRef,
-        id: &UserId,
-        keyring: &Keyring,
-    ) -> Result<Option<Arc<UserEntry>>, ConnectorError> {
+    async fn user_by_id(&self, resolver: &ResolverRef, id: &UserId) -> AnswerResult {
         let key = LookupKey::Id(id.as_str().into());
-        if let Some(user) = self.users.get(resolver, &key, Instant::now()) {
-            return Ok(Some(user));
+        if let Some(user) = self.connectors.users.get(resolver, &key, Instant::now()) {
+            return Ok(Answer::User(Some(user)));
         }
-        let opened = self.resolver(resolver, keyring).await?;
-        let user = self.look_up(ticket, resolver, || opened.find_by_uid(id)).await?;
-        self.users.put(resolver, key, user.as_ref(), Instant::now());
-        Ok(user)
+        let opened = self.resolver(resolver).await?;
+        let user = self.look_up(resolver, || opened.find_by_uid(id)).await?;
+        self.connectors.users.put(resolver, key, user.as_ref(), Instant::now());
+        Ok(Answer::User(user))
     }
 
-    async fn users_by_id(
-        &self,
-        resolver: &ResolverRef,
-        ids: &[UserId],
-        keyring: &Keyring,
-    ) -> Result<Vec<Arc<UserEntry>>, ConnectorError> {
+    async fn users_by_id(&self, resolver: &ResolverRef, ids: &[UserId]) -> AnswerResult {
         let key = |id: &UserId| LookupKey::Id(id.as_str().into());
         let (mut users, mut uncached) = (Vec::with_capacity(ids.len()), Vec::new());
         for id in ids {
-            match self.users.get(resolver, &key(id), Instant::now()) {
+            match self.connectors.users.get(resolver, &key(id), Instant::now()) {
                 Some(user) => users.push(user),
                 None => uncached.push(id.clone()),
             }
         }
         if uncached.is_empty() {
-            return Ok(users);
+            return Ok(Answer::Users(users));
         }
-        let opened = self.resolver(resolver, keyring).await?;
-        let found = self.directories.list(resolver, opened.find_by_uids(&uncached)).await?;
+        let opened = self.resolver(resolver).await?;
+        let found = self.connectors.directories.list(resolver, opened.find_by_uids(&uncached)).await?;
         // Logins share the cache, and these entries may lack the attributes that policies use.
         if resolver.attributes.is_empty() {
             for user in &found {
-                self.users.put(resolver, key(&user.user_id), Some(user), Instant::now());
+                self.connectors.users.put(resolver, key(&user.user_id), Some(user), Instant::now());
             }
         }
         users.extend(found);
-        Ok(users)
+        Ok(Answer::Users(users))
     }
 
     /// Returns the resolver for this definition, opening it on first use and whenever the definition changes.
-    async fn resolver(
-        &self,
-        requested: &ResolverRef,
-        keyring: &Keyring,
-    ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
-        match self.resolvers.get(requested, Instant::now()) {
+    async fn resolver(&self, requested: &ResolverRef) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
+        match self.connectors.resolvers.get(requested, Instant::now()) {
             Some(cached) => Ok(cached),
-            None => self.open_once(requested, keyring).await,
+            None => self.open_once(requested).await,
         }
     }
 
@@ -398,15 +359,14 @@ impl Connectors {
     fn open_once<'a>(
         &'a self,
         requested: &'a ResolverRef,
-        keyring: &'a Keyring,
     ) -> BoxFuture<'a, Result<Arc<dyn UserIdResolver>, ConnectorError>> {
         Box::pin(async move {
-            let mut guard = self.resolvers.lock_for_open(requested).await;
-            if let Some(cached) = self.resolvers.get(requested, Instant::now()) {
+            let mut guard = self.connectors.resolvers.lock_for_open(requested).await;
+            if let Some(cached) = self.connectors.resolvers.get(requested, Instant::now()) {
                 return Ok(cached);
             }
-            let resolver = self.open(requested, keyring, false, &mut guard).await?;
-            self.resolvers.put(requested, Arc::clone(&resolver), Instant::now());
+            let resolver = self.open(requested, false, &mut guard).await?;
+            self.connectors.resolvers.put(requested, Arc::clone(&resolver), Instant::now());
             Ok(resolver)
         })
     }
@@ -415,23 +375,23 @@ impl Connectors {
     async fn open(
         &self,
         requested: &ResolverRef,
-        keyring: &Keyring,
         must_work: bool,
         pending: &mut PendingLoad,
     ) -> Result<Arc<dyn UserIdResolver>, ConnectorError> {
+        let Connectors { root_dir, failed_servers, .. } = self.connectors;
         let name = requested.spec.resolver();
-        let definition = Definition::new(name.as_str(), requested, keyring);
+        let definition = Definition::new(name.as_str(), requested, self.keyring);
         let misconfigured = |error| definition.misconfigured(error);
         Ok(match requested.definition.kind {
             ResolverKind::Passwd if requested.definition.parameters.contains_key(CONTENT_PARAMETER) => {
-                let (name, content) =
-                    (name.to_string(), definition.secret(CONTENT_PARAMETER).map_err(misconfigured)?);
+                let content = definition.secret(CONTENT_PARAMETER).map_err(misconfigured)?;
+                let name = name.to_string();
                 let read = move || PasswdResolver::from_text(&name, &content);
                 Arc::new(pending.finish(&requested.definition, read).await??)
             }
             ResolverKind::Passwd => {
                 let file_name = definition.required("fileName").map_err(misconfigured)?;
-                let (name, path) = (name.to_string(), file_path(&self.root_dir, file_name));
+                let (name, path) = (name.to_string(), file_path(root_dir, file_name));
                 let read = move || {
                     if must_work {
                         PasswdResolver::open(&name, path)
@@ -441,17 +401,14 @@ impl Connectors {
                 };
                 Arc::new(pending.finish(&requested.definition, read).await??)
             }
-            ResolverKind::Ldap => {
-                Arc::new(LdapResolver::new(&definition, Arc::clone(&self.failed_servers)).await?)
-            }
+            ResolverKind::Ldap => Arc::new(LdapResolver::new(&definition, Arc::clone(failed_servers)).await?),
             ResolverKind::Scim => Arc::new(HttpResolver::open(&definition, Scim::new).await?),
             ResolverKind::Entra => Arc::new(HttpResolver::open(&definition, Entra::new).await?),
             ResolverKind::Sql if requested.definition.readonly => {
                 Arc::new(ManagedResolver::new(&definition)?)
             }
             ResolverKind::Sql => {
-                let resolver =
-                    SqlResolver::new(&definition, &self.root_dir, Arc::clone(&self.failed_servers))?;
+                let resolver = SqlResolver::new(&definition, root_dir, Arc::clone(failed_servers))?;
                 if must_work {
                     resolver.probe().await?;
                 }
@@ -459,18 +416,6 @@ impl Connectors {
             }
         })
     }
-}
-
-fn search_answer((users, is_truncated): (Vec<Arc<UserEntry>>, bool)) -> Answer {
-    if is_truncated { Answer::TruncatedUsers(users) } else { Answer::Users(users) }
-}
-
-/// The request may still use the entry of a user who has vanished, so the groups are unknown rather than empty.
-fn groups_answer(groups: Option<VisibleGroups>) -> Answer {
-    groups.map_or_else(
-        || Answer::ResolverFailed(ResolverFailure::other("the user no longer exists")),
-        Answer::Groups,
-    )
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -512,7 +457,9 @@ mod tests {
         std::fs::write(dir.path().join("users"), "alice:x:1:1:Alice:/:/\n").unwrap();
         let requested = resolver(ResolverKind::Passwd, &[("fileName".into(), "users".into())].into());
         let (connectors, keyring) = (Connectors::new(dir.path().to_owned()), keyring());
-        let opened = try_join_all((0..20).map(|_| connectors.resolver(&requested, &keyring))).await.unwrap();
+        let ticket = Ticket::new(Sender::Node, tokio::time::Instant::now());
+        let inquiry = Inquiry { connectors: &connectors, ticket: &ticket, keyring: &keyring };
+        let opened = try_join_all((0..20).map(|_| inquiry.resolver(&requested))).await.unwrap();
         assert!(opened.iter().all(|resolver| Arc::ptr_eq(resolver, &opened[0])));
     }
 }
