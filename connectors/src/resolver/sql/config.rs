@@ -89,21 +89,20 @@ impl SqlConfig {
 
 impl Server {
     fn read(definition: &Definition<'_>, root_dir: &Path) -> Result<Self, DefinitionError> {
-        let url = match definition.text("Connect") {
-            "" => UrlParts::default(),
-            text => UrlParts::parse(text)?,
+        let url =
+            Some(definition.text("Connect")).filter(|text| !text.is_empty()).map(parse_url).transpose()?;
+        let url = url.as_ref();
+        // The parts that the URL lacks come from the other parameters.
+        let url_or_param = |from_url: Option<&str>, parameter| {
+            percent_decoded(from_url.filter(|text| !text.is_empty()).unwrap_or(definition.text(parameter)))
         };
-        let url_or_param = |from_url: &str, parameter| match from_url {
-            "" => percent_decoded(definition.text(parameter)),
-            text => percent_decoded(text),
+        let dialect = match url {
+            Some(url) => parse_driver(url.scheme())?,
+            None => parse_driver(definition.required("Driver")?)?,
         };
-        let dialect = match url.driver.as_str() {
-            "" => parse_driver(definition.required("Driver")?)?,
-            text => parse_driver(text)?,
-        };
-        let host = url_or_param(&url.host, "Server");
+        let host = url_or_param(url.and_then(Url::host_str), "Server");
         let (host, own_port) = split_port(&host);
-        let port = url_or_param(&url.port, "Port");
+        let port = url_or_param(url.and_then(Url::port).map(|port| port.to_string()).as_deref(), "Port");
         let port = match if port.is_empty() { own_port } else { &port } {
             "" => dialect.default_port(),
             text => text.parse().map_err(|_| {
@@ -113,7 +112,7 @@ impl Server {
                 )
             })?,
         };
-        let mut database = url_or_param(&url.database, "Database");
+        let mut database = url_or_param(url.and_then(|url| url.path().strip_prefix('/')), "Database");
         if dialect == Dialect::Sqlite {
             if database.is_empty() {
                 return Err(DefinitionError::Missing("Database"));
@@ -125,7 +124,7 @@ impl Server {
             host: if host.is_empty() { "localhost" } else { host }.to_owned(),
             port,
             database,
-            user: url_or_param(&url.user, "User"),
+            user: url_or_param(url.map(Url::username), "User"),
             password: SecretText::new(percent_decoded(definition.secret("Password")?.expose())),
             encryption: Encryption::VerifyFull,
             ignores_login_case: false,
@@ -134,7 +133,8 @@ impl Server {
                 text => CaCertificates::Text(text.to_owned()),
             },
         };
-        let options = format!("{}&{}", url.options, definition.text("conParams").trim_start_matches('?'));
+        let url_options = url.and_then(Url::query).unwrap_or_default();
+        let options = format!("{url_options}&{}", definition.text("conParams").trim_start_matches('?'));
         server.with_options(&options, root_dir)
     }
 
@@ -182,37 +182,17 @@ impl Server {
     }
 }
 
-/// The parts of the `Connect` URL. Missing parts come from the other parameters.
-#[derive(Debug, Default)]
-struct UrlParts {
-    driver: String,
-    host: String,
-    port: String,
-    database: String,
-    user: String,
-    options: String,
-}
-
-impl UrlParts {
-    fn parse(text: &str) -> Result<Self, DefinitionError> {
-        let url = Url::parse(text).map_err(|_| {
-            let problem = "expected a URL such as postgresql://user@db.example/staff";
-            DefinitionError::invalid("Connect", problem)
-        })?;
-        if url.password().is_some() {
-            // Reject a password in the URL, because the URL is stored and displayed in plaintext.
-            let problem = "put the password in the Password parameter, which is stored encrypted";
-            return Err(DefinitionError::invalid("Connect", problem));
-        }
-        Ok(Self {
-            driver: url.scheme().to_owned(),
-            host: url.host_str().unwrap_or_default().to_owned(),
-            port: url.port().map(|port| port.to_string()).unwrap_or_default(),
-            database: url.path().strip_prefix('/').unwrap_or_default().to_owned(),
-            user: url.username().to_owned(),
-            options: url.query().unwrap_or_default().to_owned(),
-        })
+fn parse_url(text: &str) -> Result<Url, DefinitionError> {
+    let url = Url::parse(text).map_err(|_| {
+        let problem = "expected a URL such as postgresql://user@db.example/staff";
+        DefinitionError::invalid("Connect", problem)
+    })?;
+    if url.password().is_some() {
+        // Reject a password in the URL, because the URL is stored and displayed in plaintext.
+        let problem = "put the password in the Password parameter, which is stored encrypted";
+        return Err(DefinitionError::invalid("Connect", problem));
     }
+    Ok(url)
 }
 
 /// Percent-decodes a parameter, because LinOTP expects special characters to be URL-encoded.

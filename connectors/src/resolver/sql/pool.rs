@@ -154,7 +154,10 @@ impl Database {
             // Do not count this as a server failure: the pooled connection may be stale, or waiting in the queue may
             // have left too little time for the query.
             Err(_) if !is_new || left < QUERY_TIME_MIN => Err(self.timeout_error()),
-            Err(_) => Err(self.record_timeout()),
+            Err(_) => {
+                let problem = "lookup timed out; is the table missing an index?";
+                Err(self.record_failure(ResolverFailure::no_response(problem)))
+            }
         }
     }
 
@@ -193,10 +196,7 @@ impl Database {
     ) -> Result<Rows, DatabaseError> {
         let late = || {
             let seconds = LIST_TIMEOUT.as_secs();
-            DatabaseError::Unreachable(
-                ResolverFailure::no_response(format!("timed out after {seconds} s"))
-                    .with_server(&self.address),
-            )
+            self.unreachable(ResolverFailure::no_response(format!("timed out after {seconds} s")))
         };
         let query = async {
             let _permit = self.list_permits.acquire().await;
@@ -227,9 +227,7 @@ impl Database {
     }
 
     fn aborted_error(&self) -> DatabaseError {
-        DatabaseError::Unreachable(
-            ResolverFailure::other("connection attempt aborted").with_server(&self.address),
-        )
+        self.unreachable(ResolverFailure::other("connection attempt aborted"))
     }
 
     /// Takes the most recently used session from the pool, unless it has been idle for too long.
@@ -275,7 +273,7 @@ impl Database {
             }
             Ok(Err(ref failed @ sqlx::Error::Database(ref error))) => {
                 self.failed.record_success(&self.address);
-                let refusal = DatabaseError::Unreachable(to_failure(failed).with_server(&self.address));
+                let refusal = self.unreachable(to_failure(failed));
                 // SQLSTATE class 28: invalid user name or password.
                 if error.code().is_some_and(|code| code.starts_with("28")) {
                     let mut refused = self.last_auth_failure.lock();
@@ -289,19 +287,16 @@ impl Database {
                 ResolverFailure::no_response(format!("timed out after {} ms", CONNECT_TIMEOUT.as_millis()))
             }
         };
-        self.record_failure(&problem.message);
-        Err(DatabaseError::Unreachable(problem.with_server(&self.address)))
+        Err(self.record_failure(problem))
     }
 
-    fn record_failure(&self, problem: &str) {
-        self.failed.record_failure(&self.config.name, &self.address, problem);
+    fn record_failure(&self, failure: ResolverFailure) -> DatabaseError {
+        self.failed.record_failure(&self.config.name, &self.address, &failure.message);
+        self.unreachable(failure)
     }
 
-    /// Records a timeout on a new connection.
-    fn record_timeout(&self) -> DatabaseError {
-        let problem = "lookup timed out; is the table missing an index?";
-        self.record_failure(problem);
-        DatabaseError::Unreachable(ResolverFailure::no_response(problem).with_server(&self.address))
+    fn unreachable(&self, failure: ResolverFailure) -> DatabaseError {
+        DatabaseError::Unreachable(failure.with_server(&self.address))
     }
 
     fn unusable_error(&self, error: &sqlx::Error) -> DatabaseError {
@@ -356,15 +351,11 @@ async fn reap_idle(database: Weak<Database>) {
         sleep(IDLE_TIMEOUT / 2).await;
         let Some(database) = database.upgrade() else { return };
         let mut idle = database.idle.lock();
-        let (old, young) = std::mem::take(&mut idle.sessions)
-            .into_iter()
-            .partition(|session| session.last_used.elapsed() >= IDLE_TIMEOUT);
-        idle.sessions = young;
-        idle.has_reaper = !idle.sessions.is_empty();
-        let has_ended = !idle.has_reaper;
-        drop(idle);
-        Vec::into_iter(old).for_each(close_in_background);
-        if has_ended {
+        idle.sessions
+            .extract_if(.., |session| session.last_used.elapsed() >= IDLE_TIMEOUT)
+            .for_each(close_in_background);
+        if idle.sessions.is_empty() {
+            idle.has_reaper = false;
             return;
         }
     }

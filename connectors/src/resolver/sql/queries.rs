@@ -71,22 +71,15 @@ impl Table {
             same.or_else(find_ignoring_case).map(|(name, kind)| dialect.column(name, kind))
         };
         let (mut fields, mut missing) = (Vec::new(), Vec::new());
-        let (mut user_id, mut username, mut password) = (None, None, None);
         for (field, name) in &config.map {
-            let Some(column) = find(name) else {
-                missing.push(format!("{name} ({field})"));
-                continue;
-            };
-            match field.as_str() {
-                USER_ID => user_id = Some(column.clone()),
-                USERNAME => username = Some(column.clone()),
-                PASSWORD => password = Some(column.clone()),
-                _ => {}
-            }
-            if !SECRET_FIELDS.contains(&field.as_str()) {
-                fields.push((field.clone(), column));
+            match find(name) {
+                None => missing.push(format!("{name} ({field})")),
+                Some(_) if SECRET_FIELDS.contains(&field.as_str()) => {}
+                Some(column) => fields.push((field.clone(), column)),
             }
         }
+        let [user_id, username, password] =
+            [USER_ID, USERNAME, PASSWORD].map(|field| find(config.map.get(field)?));
         let missing = if missing.is_empty() {
             String::new()
         } else {
@@ -116,7 +109,7 @@ impl Table {
 
     /// Returns true if the password is mapped to a column that does not exist.
     pub(super) fn lacks_password_column(&self, config: &SqlConfig) -> bool {
-        self.password.is_none() && config.map.iter().any(|(field, _)| field == PASSWORD)
+        self.password.is_none() && config.map.contains_key(PASSWORD)
     }
 
     pub(super) fn select_by_login(&self, login: &str) -> Statement {
