@@ -61,8 +61,7 @@ struct CachedResolver {
 
 impl CachedResolver {
     fn matches(&self, requested: &ResolverRef) -> bool {
-        (Arc::ptr_eq(&self.definition, &requested.definition) || self.definition == requested.definition)
-            && self.attributes == requested.attributes
+        self.definition == requested.definition && self.attributes == requested.attributes
     }
 
     fn is_recently_used(&self, now: Instant) -> bool {
@@ -78,7 +77,7 @@ impl ResolverCache {
         definitions.retain(|open| open.is_recently_used(now) || open.matches(requested));
         let cached = definitions.iter_mut().find(|open| open.matches(requested))?;
         cached.last_used = now;
-        // Any configuration change reloads the definition. Keep the new copy, so that comparing pointers is enough again.
+        // Any configuration change reloads the definition. Keep the new copy, so that `Arc` only has to compare pointers.
         cached.definition = Arc::clone(&requested.definition);
         Some(Arc::clone(&cached.resolver))
     }

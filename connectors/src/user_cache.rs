@@ -87,10 +87,9 @@ impl UserCache {
             return None;
         };
         let entry = users.entries.get(&(resolver.spec.clone(), lookup.clone()))?;
-        let same =
-            Arc::ptr_eq(&entry.definition, &resolver.definition) || entry.definition == resolver.definition;
+        let is_same = entry.definition == resolver.definition && entry.attributes == resolver.attributes;
         let is_fresh = now.saturating_duration_since(entry.at) < Duration::from_secs(max_age);
-        (same && is_fresh && entry.attributes == resolver.attributes).then(|| entry.user.clone())
+        (is_same && is_fresh).then(|| entry.user.clone())
     }
 
     /// Caches a lookup result, or evicts the entry if the user was not found.

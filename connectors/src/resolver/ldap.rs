@@ -94,25 +94,22 @@ impl LdapResolver {
         let config = LdapConfig::read(definition).map_err(|error| definition.misconfigured(error))?;
         // Run on a blocking thread, because loading the system trust store reads many files.
         let setup_task = tokio::task::spawn_blocking(move || Servers::new(config, failed));
-        let problem = match setup_task.await {
-            Ok(Ok(servers)) => {
-                return Ok(Self {
-                    attributes: servers.config.lookup_attributes(false).into(),
-                    attributes_with_groups: servers.config.lookup_attributes(true).into(),
-                    servers: Arc::new(servers),
-                    dn_cache: DnCache::default(),
-                    group_cache: GroupCache::default(),
-                    domain_cache: DomainCache::default(),
-                    naming_context: OnceLock::new(),
-                    policy_cache: password_policy::PolicyCache::default(),
-                    repeats: lookup::Repeats::default(),
-                    has_warned_about_multiple_ids: AtomicBool::new(false),
-                });
-            }
-            Ok(Err(error)) => error.to_string(),
-            Err(error) => error.to_string(),
-        };
-        Err(definition.misconfigured(DefinitionError::invalid("CACERTIFICATE", problem)))
+        let invalid =
+            |problem: String| definition.misconfigured(DefinitionError::invalid("CACERTIFICATE", problem));
+        let servers = setup_task.await.map_err(|error| invalid(error.to_string()))?;
+        let servers = servers.map_err(|error| invalid(error.to_string()))?;
+        Ok(Self {
+            attributes: servers.config.lookup_attributes(false).into(),
+            attributes_with_groups: servers.config.lookup_attributes(true).into(),
+            servers: Arc::new(servers),
+            dn_cache: DnCache::default(),
+            group_cache: GroupCache::default(),
+            domain_cache: DomainCache::default(),
+            naming_context: OnceLock::new(),
+            policy_cache: password_policy::PolicyCache::default(),
+            repeats: lookup::Repeats::default(),
+            has_warned_about_multiple_ids: AtomicBool::new(false),
+        })
     }
 
     fn config(&self) -> &LdapConfig {

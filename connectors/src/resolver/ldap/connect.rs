@@ -41,13 +41,6 @@ const PLACEHOLDER_HOST: &str = "address.invalid";
 /// failures, one bad account could lock out all users.
 const ACCOUNT_ERROR_CODES: [u32; 9] = [8, 13, 19, 32, 34, 48, 49, 50, 53];
 
-/// A connection and the result of its bind.
-pub(super) struct BoundConnection {
-    pub(super) ldap: Ldap,
-    pub(super) result: LdapResult,
-    pub(super) endpoint: Endpoint,
-}
-
 /// The address at which a server was reached.
 #[derive(Debug)]
 pub(super) struct Endpoint {
@@ -120,10 +113,9 @@ impl Connector {
                 tls_by_address.insert(address, Arc::new(tls::client_config_for(&trust, address.into())?));
             }
         }
-        let (start_tls, should_verify) = (config.start_tls, config.verify_certificates);
         Ok(Self {
-            start_tls,
-            verify_certificates: should_verify,
+            start_tls: config.start_tls,
+            verify_certificates: config.verify_certificates,
             tls,
             tls_by_address,
             unresponsive: ServerList::new(|_| FORGET_TIMEOUT_AFTER),
@@ -137,11 +129,9 @@ impl Connector {
         uri: &str,
         login: BindCredentials<'_>,
         limit: Duration,
-    ) -> Result<BoundConnection, ResolverFailure> {
+    ) -> Result<((Ldap, LdapResult), Endpoint), ResolverFailure> {
         let server = Server::parse(uri)?;
-        let attempt = self.try_server(&server, limit, |stream| self.bind_on_stream(stream, &server, login));
-        let ((ldap, result), endpoint) = attempt.await?;
-        Ok(BoundConnection { ldap, result, endpoint })
+        self.try_server(&server, limit, |stream| self.bind_on_stream(stream, &server, login)).await
     }
 
     /// Binds as a user. The password is sent to only one server, so that one typo does not count as two failed logins.

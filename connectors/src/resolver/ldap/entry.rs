@@ -1,7 +1,7 @@
 //! Parses directory entries as they arrive over the wire, without assuming that the server sends valid data.
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
-use ldap3::asn1::{PL, StructureTag, parse_tag};
+use ldap3::asn1::{StructureTag, parse_tag};
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Entry {
@@ -165,10 +165,7 @@ pub(super) fn rdn_values(dn: &str) -> Vec<String> {
 /// Returns the paging cookie (RFC 2696), which is empty after the last page, or `None` if the value is malformed.
 pub(super) fn page_cookie(value: &[u8]) -> Option<Vec<u8>> {
     let (_, tag) = parse_tag(value).ok()?;
-    match tag.payload {
-        PL::C(parts) => parts.into_iter().nth(1)?.expect_primitive(),
-        PL::P(_) => None,
-    }
+    tag.expect_constructed()?.into_iter().nth(1)?.expect_primitive()
 }
 
 #[cfg(test)]

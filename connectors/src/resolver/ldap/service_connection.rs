@@ -18,7 +18,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 use tokio::time::timeout;
 
 use super::config::LdapConfig;
-use super::connect::{BindCredentials, BoundConnection, Connector, Endpoint, UserBindError};
+use super::connect::{BindCredentials, Connector, Endpoint, UserBindError};
 use super::error::{
     DirectoryError, ENCRYPTION_REQUIRED, REFERRAL, bind_failure_reason, is_server_result, parse_restriction,
     service_bind_failure,
@@ -101,13 +101,10 @@ impl Servers {
         deadline: Instant,
     ) -> Result<Connection, DirectoryError> {
         let max_wait = deadline.saturating_duration_since(Instant::now());
-        match timeout(max_wait, self.open_service_connection()).await {
-            Ok(opened) => opened,
-            Err(_) => {
-                let message = format!("timed out waiting for {}", self.config.uris.join(", "));
-                Err(DirectoryError::NoServer(ResolverFailure::no_response(message)))
-            }
-        }
+        timeout(max_wait, self.open_service_connection()).await.unwrap_or_else(|_| {
+            let message = format!("timed out waiting for {}", self.config.uris.join(", "));
+            Err(DirectoryError::NoServer(ResolverFailure::no_response(message)))
+        })
     }
 
     async fn open_service_connection(self: &Arc<Self>) -> Result<Connection, DirectoryError> {
@@ -213,7 +210,7 @@ impl Servers {
         let mut refused = false;
         for uri in uris {
             match self.connector.bind(uri, login, limit).await {
-                Ok(BoundConnection { ldap, result, endpoint }) if result.rc == 0 => {
+                Ok(((ldap, result), endpoint)) if result.rc == 0 => {
                     let last_response = Arc::new(parking_lot::Mutex::new(tokio::time::Instant::now()));
                     let (uri, endpoint) = ((*uri).to_owned(), Arc::new(endpoint));
                     return Ok(Connection {
@@ -224,7 +221,7 @@ impl Servers {
                         last_response,
                     });
                 }
-                Ok(BoundConnection { result, .. }) => {
+                Ok(((_, result), _)) => {
                     self.failed.record_success(uri);
                     problems.push(service_bind_failure(uri, dn, &result));
                     refused = true;
@@ -263,27 +260,24 @@ impl Servers {
     ) -> Result<PasswordVerdict, DirectoryError> {
         let uris = self.ordered_uris();
         let limit = self.timeout_per_server(uris.len());
-        let mut problems = Vec::new();
+        let (login, mut problems) = (BindCredentials { dn, password }, Vec::new());
         for uri in uris {
-            let problem = match self
-                .connector
-                .bind_once(uri, BindCredentials { dn, password }, limit, deadline)
-                .await
-            {
+            match self.connector.bind_once(uri, login, limit, deadline).await {
                 Ok(result) => {
                     self.failed.record_success(uri);
                     return Ok(self.bind_outcome(uri, dn, &result));
                 }
-                Err(UserBindError::Unreachable(problem)) => problem,
+                Err(UserBindError::Unreachable(problem)) => {
+                    self.record_failure(uri, &problem.message);
+                    problems.push(problem.with_server(uri));
+                }
                 Err(UserBindError::Unanswered { problem, has_other_addresses }) => {
                     if !has_other_addresses {
                         self.record_failure(uri, &problem.message);
                     }
                     return Err(DirectoryError::NoServer(problem.with_server(uri)));
                 }
-            };
-            self.record_failure(uri, &problem.message);
-            problems.push(problem.with_server(uri));
+            }
         }
         Err(DirectoryError::NoServer(ResolverFailure::combine(&problems)))
     }
