@@ -55,18 +55,13 @@ fn check_reply(
 
 /// Checks the body against the first configured regex, if any.
 fn passes_regex(settings: &Settings, body: &str) -> Result<Option<bool>, ProviderError> {
-    let search = |key: &str| match settings.text(key) {
-        Some(expression) => {
-            let search = UnanchoredRegex::parse(expression)
-                .map_err(|error| refused_error(format!("{key}: {error}")))?;
-            Ok(Some(search.is_match(body)))
-        }
-        None => Ok::<_, ProviderError>(None),
-    };
-    match search("RETURN_SUCCESS_REGEX") {
-        Ok(None) => Ok(search("RETURN_FAIL_REGEX")?.map(|found| !found)),
-        result => result,
+    for (key, means_success) in [("RETURN_SUCCESS_REGEX", true), ("RETURN_FAIL_REGEX", false)] {
+        let Some(expression) = settings.text(key) else { continue };
+        let regex =
+            UnanchoredRegex::parse(expression).map_err(|error| refused_error(format!("{key}: {error}")))?;
+        return Ok(Some(regex.is_match(body) == means_success));
     }
+    Ok(None)
 }
 
 fn has_success_prefix(settings: &Settings, body: &str) -> bool {

@@ -30,8 +30,6 @@ pub(super) struct Settings {
     /// Whether an administrator is testing the provider.
     pub(super) is_test: bool,
     values: Map<String, Value>,
-    /// The field definitions of the provider's class, which supply the default values.
-    fields: &'static [Field],
     pub(super) connect_timeout: Duration,
     /// Timeout for one attempt.
     pub(super) total_timeout: Duration,
@@ -57,10 +55,9 @@ impl Settings {
         };
         let class = ProviderClass::find(channel, &provider.definition.class);
         let class = class.ok_or_else(|| refused_error("unknown provider class"))?;
-        let fields = fields::provider::fields(class);
         let times = match values.get("TIMEOUT").filter(|_| supports(class, "TIMEOUT")) {
             Some(times) => times.to_string(),
-            None if class == ProviderClass::RestSms => default_value_of(fields, "TIMEOUT").to_owned(),
+            None if class == ProviderClass::RestSms => default_value_of(class, "TIMEOUT").to_owned(),
             None => provider.definition.timeout.to_string(),
         };
         let mut times = times
@@ -74,7 +71,6 @@ impl Settings {
             class,
             is_test: false,
             values,
-            fields,
             connect_timeout: connect,
             total_timeout: total,
             deadline: Instant::now() + limit,
@@ -96,12 +92,12 @@ impl Settings {
 
     /// Like [`Self::text`], but falls back to the field's default value.
     pub(super) fn text_or_default(&self, key: &str) -> &str {
-        self.text(key).unwrap_or_else(|| default_value_of(self.fields, key))
+        self.text(key).unwrap_or_else(|| default_value_of(self.class, key))
     }
 
     /// Like [`Self::port`], but falls back to the field's default value.
     pub(super) fn port_or_default(&self, key: &str) -> u16 {
-        self.port(key).or_else(|| default_value_of(self.fields, key).parse().ok()).unwrap_or_default()
+        self.port(key).or_else(|| default_value_of(self.class, key).parse().ok()).unwrap_or_default()
     }
 
     /// Like [`Self::text`], but fails if the value is missing.
@@ -124,11 +120,7 @@ impl Settings {
 
     /// Reads a boolean, which may also be given as a string.
     pub(super) fn is_on(&self, key: &str) -> bool {
-        match self.value(key) {
-            Some(Value::Bool(on)) => *on,
-            Some(Value::String(text)) => text.trim().eq_ignore_ascii_case("true"),
-            _ => false,
-        }
+        self.value(key).is_some_and(|value| as_text(value).trim().eq_ignore_ascii_case("true"))
     }
 
     pub(super) fn encryption(&self) -> Encryption {
@@ -137,11 +129,7 @@ impl Settings {
 
     /// Reads a port, given as a number or a string.
     pub(super) fn port(&self, key: &str) -> Option<u16> {
-        match self.value(key)? {
-            Value::Number(number) => u16::try_from(number.as_u64()?).ok(),
-            Value::String(text) => text.trim().parse().ok(),
-            Value::Null | Value::Bool(_) | Value::Array(_) | Value::Object(_) => None,
-        }
+        as_text(self.value(key)?).trim().parse().ok()
     }
 
     /// Returns the members of an object as strings.
@@ -168,20 +156,16 @@ fn supports(class: ProviderClass, key: &str) -> bool {
     supported_fields(class).any(|field| field.key == key)
 }
 
-fn default_value_of(fields: &'static [Field], key: &str) -> &'static str {
-    fields::by_key(fields, key).map_or("", Field::default_value)
+fn default_value_of(class: ProviderClass, key: &str) -> &'static str {
+    fields::by_key(fields::provider::fields(class), key).map_or("", Field::default_value)
 }
 
 impl Settings {
     /// Reads `SERVER_CERTIFICATE`, which is a boolean, the path of a file or directory on this node, or inline
     /// certificates. Unlike files, inline certificates are the same on every node.
     pub(super) async fn trust_setting(&self) -> Result<Trust, ProviderError> {
-        let value = match self.value("SERVER_CERTIFICATE").or_else(|| self.value("server_certificate")) {
-            None | Some(Value::Bool(true)) => return Ok(Trust::System),
-            Some(Value::Bool(false)) => return Ok(Trust::Any),
-            Some(value) => as_text(value),
-        };
-        match value.trim() {
+        let value = self.value("SERVER_CERTIFICATE").or_else(|| self.value("server_certificate"));
+        match value.map(as_text).unwrap_or_default().trim() {
             "" => Ok(Trust::System),
             text if text.eq_ignore_ascii_case("true") => Ok(Trust::System),
             text if text.eq_ignore_ascii_case("false") => Ok(Trust::Any),

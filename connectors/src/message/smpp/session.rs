@@ -133,16 +133,14 @@ impl Sessions {
                 RequestOutcome::Answered(0) => return Ok(()),
                 RequestOutcome::Answered(status) if BUSY_STATUSES.contains(&status) => {
                     let problem =
-                        || format!("the SMSC is not accepting messages at the moment (status {status:#x})");
-                    wait_for_retry(settings, || ProviderError::Busy(problem(), Concern::Account)).await?;
+                        format!("the SMSC is not accepting messages at the moment (status {status:#x})");
+                    wait_for_retry(settings, ProviderError::Busy(problem, Concern::Account)).await?;
                 }
                 RequestOutcome::Answered(status) => return Err(status_error(status)),
                 RequestOutcome::Lost if is_new => return Err(rejection(Concern::Unclear, "connection lost")),
                 RequestOutcome::Unsent if is_new => {
-                    wait_for_retry(settings, || {
-                        ProviderError::Unavailable("the SMSC closes every session immediately".to_owned())
-                    })
-                    .await?;
+                    let problem = "the SMSC closes every session immediately".to_owned();
+                    wait_for_retry(settings, ProviderError::Unavailable(problem)).await?;
                 }
                 // The reused session may have been stale. Retrying may deliver the message twice, which is better
                 // than losing it.
@@ -166,12 +164,9 @@ impl Sessions {
 }
 
 /// Waits before retrying a busy SMSC, or fails if the deadline is too close.
-async fn wait_for_retry(
-    settings: &Settings,
-    problem: impl FnOnce() -> ProviderError,
-) -> Result<(), ProviderError> {
+async fn wait_for_retry(settings: &Settings, problem: ProviderError) -> Result<(), ProviderError> {
     if Instant::now() + RETRY_DELAY + ATTEMPT_TIME_MIN > settings.deadline {
-        return Err(problem());
+        return Err(problem);
     }
     sleep(RETRY_DELAY).await;
     Ok(())
@@ -238,9 +233,8 @@ impl Session {
             }
             let is_busy = BUSY_STATUSES.contains(&status);
             if is_busy {
-                let problem =
-                    || format!("the SMSC is not accepting binds at the moment (status {status:#x})");
-                wait_for_retry(settings, || ProviderError::Busy(problem(), Concern::Account)).await?;
+                let problem = format!("the SMSC is not accepting binds at the moment (status {status:#x})");
+                wait_for_retry(settings, ProviderError::Busy(problem, Concern::Account)).await?;
             } else if let Some(first) = refusal.replace(status) {
                 return Err(refused_error(format!("the SMSC rejected the credentials (status {first:#x})")));
             }
