@@ -101,7 +101,9 @@ impl Client {
 
     async fn send_login(&self, user: &str, parameters: &[(&str, &str)]) -> Result<Session, ClientError> {
         let path = "/admin/login";
-        let raw = self.send_raw(path, parameters, Access::Public, reqwest::Method::POST).await?;
+        let request =
+            Request { access: Access::Public, ..Request::post(path, Payload::Parameters(parameters)) };
+        let raw = self.transport.send(&request).await?;
         let reply = Reply::parse(path, &raw)?.ensure_ok()?;
         if !reply.flag()? {
             let message =
@@ -150,18 +152,14 @@ impl Client {
         parameters: &[(&str, &str)],
     ) -> Result<Value, ClientError> {
         let path = absolute_path(path);
-        let method = match method {
-            Method::Get => reqwest::Method::GET,
-            Method::Post => reqwest::Method::POST,
-        };
-        let raw = self.send_raw(&path, parameters, Access::Session, method).await?;
+        let raw = self.send_untyped(method, &path, parameters).await?;
         reply::parse_untyped_json(&path, &raw)
     }
 
     /// Calls an arbitrary endpoint that returns text, such as a CSV list, exported policies or metrics.
     pub async fn fetch_text(&self, path: &str, parameters: &[(&str, &str)]) -> Result<String, ClientError> {
         let path = absolute_path(path);
-        let raw = self.send_raw(&path, parameters, Access::Session, reqwest::Method::GET).await?;
+        let raw = self.send_untyped(Method::Get, &path, parameters).await?;
         into_text(&path, raw)
     }
 
@@ -187,14 +185,12 @@ impl Client {
 
     /// Sends a read-only request.
     pub(crate) async fn get(&self, path: &str, parameters: &Parameters<'_>) -> Result<Reply, ClientError> {
-        let raw = self.send_raw(path, parameters, Access::Session, reqwest::Method::GET).await?;
-        Reply::parse(path, &raw)?.ensure_ok()
+        self.send(&Request::get(path, parameters)).await
     }
 
     /// Sends a request that changes state.
     pub(crate) async fn post(&self, path: &str, parameters: &Parameters<'_>) -> Result<Reply, ClientError> {
-        let raw = self.send_raw(path, parameters, Access::Session, reqwest::Method::POST).await?;
-        Reply::parse(path, &raw)?.ensure_ok()
+        self.send(&Request::post(path, Payload::Parameters(parameters))).await
     }
 
     /// Sends a token change that can be undone.
@@ -208,34 +204,33 @@ impl Client {
         self.post(path, &parameters).await
     }
 
-    /// Sends a request with an extended timeout, for calls that may make a resolver list all its users.
-    pub(crate) async fn slow_call(
+    /// Like [`Self::post`], with an extended timeout, for calls that may make a resolver list all its users.
+    pub(crate) async fn post_slow(
         &self,
-        method: reqwest::Method,
         path: &str,
         parameters: &Parameters<'_>,
     ) -> Result<Reply, ClientError> {
         let request = Request::post(path, Payload::Parameters(parameters));
-        self.send(&Request { method, class: RequestClass::Listing, ..request }).await
+        self.send(&Request { class: RequestClass::Listing, ..request }).await
     }
 
     pub(crate) async fn send(&self, request: &Request<'_>) -> Result<Reply, ClientError> {
         Reply::parse(request.path, &self.transport.send(request).await?)?.ensure_ok()
     }
 
-    async fn send_raw(
+    async fn send_untyped(
         &self,
+        method: Method,
         path: &str,
         parameters: &Parameters<'_>,
-        access: Access,
-        method: reqwest::Method,
     ) -> Result<RawReply, ClientError> {
-        let is_read_only = method == reqwest::Method::GET
-            && READ_ONLY_PREFIXES.iter().any(|prefix| path.starts_with(prefix))
-            && path != "/admin/logout";
-        let retry = if is_read_only { Retry::Safe } else { Retry::OnlyIfUnsent };
-        let request =
-            Request { method, access, retry, ..Request::post(path, Payload::Parameters(parameters)) };
+        let is_read_only =
+            READ_ONLY_PREFIXES.iter().any(|prefix| path.starts_with(prefix)) && path != "/admin/logout";
+        let request = match method {
+            Method::Get if is_read_only => Request::get(path, parameters),
+            Method::Get => Request { retry: Retry::OnlyIfUnsent, ..Request::get(path, parameters) },
+            Method::Post => Request::post(path, Payload::Parameters(parameters)),
+        };
         self.transport.send(&request).await
     }
 }

@@ -205,9 +205,7 @@ impl Client {
     /// # Errors
     /// Code -311 with the reason if one of the policies is rejected.
     pub async fn preview_policies(&self, text: &str) -> Result<PoliciesPreview, ClientError> {
-        self.slow_call(reqwest::Method::POST, "/system/importPolicy", &self.checked(&[("preview", text)]))
-            .await?
-            .into_value()
+        self.post_slow("/system/importPolicy", &self.checked(&[("preview", text)])).await?.into_value()
     }
 
     /// Returns the policies that would apply to a request (`/system/checkPolicy`).
@@ -313,9 +311,7 @@ impl Client {
         };
         parameters.push(("change", call));
         parameters.extend(enforce.then_some(("enforce", "true")));
-        self.slow_call(reqwest::Method::POST, "/system/previewImpact", &self.checked(&parameters))
-            .await?
-            .into_value()
+        self.post_slow("/system/previewImpact", &self.checked(&parameters)).await?.into_value()
     }
 
     /// Returns the permissions that the caller would lose through a change, by scope (`/system/previewLostRights`).

@@ -106,7 +106,7 @@ impl Client {
         provider: &NewProvider,
     ) -> Result<Result<(), String>, ClientError> {
         let path = "/system/testProviderDraft";
-        into_outcome(&self.slow_call(reqwest::Method::POST, path, &provider.parameters()).await?)
+        into_outcome(&self.post_slow(path, &provider.parameters()).await?)
     }
 
     /// Sets the provider to use when no policy selects one (`/system/setDefaultProvider`). If the server refuses, the
@@ -143,7 +143,7 @@ impl Client {
     ) -> Result<Result<(), String>, ClientError> {
         let mut parameters = vec![("type", sends.name()), ("name", name)];
         parameters.extend(to.map(|to| ("to", to)));
-        into_outcome(&self.slow_call(reqwest::Method::POST, "/system/testProvider", &parameters).await?)
+        into_outcome(&self.post_slow("/system/testProvider", &parameters).await?)
     }
 }
 

@@ -125,7 +125,7 @@ impl Client {
         let mut all = vec![("name", name), ("type", kind)];
         all.extend(previous_name.map(|previous| ("previous_name", previous)));
         all.extend_from_slice(parameters);
-        let reply = self.slow_call(reqwest::Method::POST, "/system/setResolver", &all).await?;
+        let reply = self.post_slow("/system/setResolver", &all).await?;
         reply.expect_true()
     }
 
@@ -170,7 +170,7 @@ impl Client {
         path: &str,
         parameters: &[(&str, &str)],
     ) -> Result<ResolverReport, ClientError> {
-        let reply = self.slow_call(reqwest::Method::POST, path, parameters).await?.value;
+        let reply = self.post_slow(path, parameters).await?.value;
         let logins = reply.get("unverifiable_logins").and_then(Value::as_array);
         Ok(ResolverReport {
             check: read_check(&reply),

@@ -68,25 +68,6 @@ pub struct InitRequest {
     pub extra: Vec<(String, String)>,
 }
 
-impl InitRequest {
-    fn parameters(&self) -> Vec<(&str, String)> {
-        let mut parameters = vec![("type", self.token_type.clone())];
-        let mut add = |name, value: Option<String>| parameters.extend(value.map(|value| (name, value)));
-        add("serial", self.serial.clone());
-        add("otpkey", self.otpkey.as_ref().map(|seed| seed.expose().to_owned()));
-        add("genkey", self.genkey.then(|| "1".to_owned()));
-        add("otplen", self.otplen.map(|digits| digits.to_string()));
-        add("hashlib", self.hashlib.clone());
-        add("pin", self.pin.as_ref().map(|pin| pin.expose().to_owned()));
-        add("description", self.description.clone());
-        for (name, value) in self.user.iter().flat_map(UserRef::parameters) {
-            add(name, Some(value.to_owned()));
-        }
-        parameters.extend(self.extra.iter().map(|(name, value)| (name.as_str(), value.clone())));
-        parameters
-    }
-}
-
 /// The result of an enrollment. `Debug` shows the serial only.
 #[derive(derive_more::Debug, Clone, Default)]
 #[debug("InitResult({serial})")]
@@ -175,9 +156,19 @@ impl Client {
     /// # Errors
     /// Code 1112 if the user does not exist.
     pub async fn init_token(&self, request: &InitRequest) -> Result<InitResult, ClientError> {
-        let owned = request.parameters();
-        let parameters: Vec<(&str, &str)> =
-            owned.iter().map(|(name, value)| (*name, value.as_str())).collect();
+        let otplen = request.otplen.map(|digits| digits.to_string());
+        let mut parameters = present(&[
+            ("type", Some(request.token_type.as_str())),
+            ("serial", request.serial.as_deref()),
+            ("otpkey", request.otpkey.as_ref().map(Secret::expose)),
+            ("genkey", request.genkey.then_some("1")),
+            ("otplen", otplen.as_deref()),
+            ("hashlib", request.hashlib.as_deref()),
+            ("pin", request.pin.as_ref().map(Secret::expose)),
+            ("description", request.description.as_deref()),
+        ]);
+        parameters.extend(request.user.iter().flat_map(UserRef::parameters));
+        parameters.extend(request.extra.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         InitResult::from_reply(&self.post("/admin/init", &parameters).await?)
     }
 

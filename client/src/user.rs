@@ -9,7 +9,7 @@ use tessera_proto::{RequestClass, UserRef};
 
 use crate::client::{Client, upload_body};
 use crate::error::ClientError;
-use crate::transport::{Payload, Request, present};
+use crate::transport::{Payload, Request, Retry, present};
 
 /// The parameters that select a user in LinOTP's calls.
 pub(crate) trait UserParameters {
@@ -128,7 +128,9 @@ impl Client {
             ("rp", page_size.as_deref()),
         ]);
         parameters.extend(query.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())));
-        let reply = self.slow_call(reqwest::Method::GET, "/admin/userlist", &parameters).await?;
+        let request = Request::get("/admin/userlist", &parameters);
+        let request = Request { retry: Retry::OnlyIfUnsent, class: RequestClass::Listing, ..request };
+        let reply = self.send(&request).await?;
         let (queried, page) = (reply.queried, reply.page);
         Ok(UserPage { users: reply.into_lenient()?, queried, page })
     }
@@ -141,6 +143,6 @@ impl Client {
         definition: &[(&str, &str)],
     ) -> Result<ListedUsers, ClientError> {
         let parameters = [&[("name", name)], definition].concat();
-        self.slow_call(reqwest::Method::POST, "/migration/users", &parameters).await?.into_value()
+        self.post_slow("/migration/users", &parameters).await?.into_value()
     }
 }

@@ -9,7 +9,7 @@ use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::{self, Reply};
-use crate::transport::{Access, Parameters, Payload, Request};
+use crate::transport::{Access, Payload, Request};
 
 /// The parameters of an authentication check. `None` fields are not sent.
 #[derive(derive_more::Debug, Clone, Default)]
@@ -182,7 +182,7 @@ impl Client {
     /// Same as [`Client::check`].
     pub async fn simplecheck(&self, request: &CheckRequest) -> Result<Verdict, ClientError> {
         let path = "/validate/simplecheck";
-        let raw = self.validate(path, &request.parameters(), request.idempotency_key.as_deref()).await?;
+        let raw = self.validate(path, request).await?;
         reply::check_status(&raw)?;
         let text =
             std::str::from_utf8(&raw.body).map_err(|_| ClientError::bad_reply(path, "invalid UTF-8"))?;
@@ -203,23 +203,19 @@ impl Client {
         };
         let request = request.answering(transaction_id);
         let path = "/validate/check_status";
-        let raw = self.validate(path, &request.parameters(), request.idempotency_key.as_deref()).await?;
+        let raw = self.validate(path, &request).await?;
         parse_transactions(&Reply::parse(path, &raw)?)
     }
 
     async fn check_at(&self, path: &str, request: &CheckRequest) -> Result<Verdict, ClientError> {
-        let raw = self.validate(path, &request.parameters(), request.idempotency_key.as_deref()).await?;
+        let raw = self.validate(path, request).await?;
         parse_verdict(Reply::parse(path, &raw)?)
     }
 
     /// Sends a `/validate` request. These endpoints do not need the administrator session, so it is omitted.
-    async fn validate(
-        &self,
-        path: &str,
-        parameters: &Parameters<'_>,
-        idempotency_key: Option<&str>,
-    ) -> Result<reply::RawReply, ClientError> {
-        let request = Request::post(path, Payload::Parameters(parameters));
+    async fn validate(&self, path: &str, check: &CheckRequest) -> Result<reply::RawReply, ClientError> {
+        let (parameters, idempotency_key) = (check.parameters(), check.idempotency_key.as_deref());
+        let request = Request::post(path, Payload::Parameters(&parameters));
         let request = Request { access: Access::Public, idempotency_key, ..request };
         self.transport.send(&request).await
     }
