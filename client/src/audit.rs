@@ -4,10 +4,9 @@ use serde::{Deserialize, Serialize};
 use tessera_proto::{AuditGap, AuditVerification, HistoryCheck};
 
 use crate::client::Client;
-use crate::cluster::Download;
 use crate::error::ClientError;
 use crate::reply::Reply;
-use crate::transport::{Payload, Request, Retry};
+use crate::transport::{Download, Payload, Request, Retry};
 
 /// Filters, sort order and pagination for an audit log query.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -1,12 +1,11 @@
 //! Cluster health, status and backups, and other streaming downloads (Tessera only).
 
-use reqwest::Response;
 use tessera_proto::{ClusterStatus, GetClusterStatus};
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::reply::{self, RawReply};
-use crate::transport::{self, Access, Payload, Request};
+use crate::reply;
+use crate::transport::{Access, Download, Payload, Request};
 
 /// One node's response to `/readyz`.
 #[derive(Debug)]
@@ -49,31 +48,7 @@ impl Client {
     pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
         self.run(&GetClusterStatus).await
     }
-}
 
-/// A reply that is read chunk by chunk.
-#[derive(Debug)]
-pub struct Download {
-    url: String,
-    response: Response,
-}
-
-impl Download {
-    /// Returns the base URL of the node serving the download.
-    pub fn url(&self) -> &str {
-        &self.url
-    }
-
-    /// Returns the next chunk, or `None` at the end. The caller must check the content for truncation.
-    ///
-    /// # Errors
-    /// Fails if the connection is lost or no data arrives for a minute.
-    pub async fn next(&mut self) -> Result<Option<Vec<u8>>, ClientError> {
-        transport::next_chunk(&self.url, &mut self.response).await
-    }
-}
-
-impl Client {
     /// Downloads the entire cluster state from one node (`/cluster/backup`); needs an administrator session.
     pub async fn backup(&self) -> Result<Download, ClientError> {
         let request = Request::post("/cluster/backup", Payload::Parameters(&[]));
@@ -86,20 +61,9 @@ impl Client {
         request: &Request<'_>,
         content_type: &str,
     ) -> Result<Download, ClientError> {
-        let (url, response) = self.transport.start_stream(request).await?;
-        let headers = response.headers().clone();
-        let has_expected_type = headers
-            .get(reqwest::header::CONTENT_TYPE)
-            .and_then(|value| value.to_str().ok())
-            .is_some_and(|value| value.starts_with(content_type));
-        let status = response.status().as_u16();
-        if status == 200 && has_expected_type {
-            return Ok(Download { url, response });
-        }
-        // Any other reply is short: either an error envelope or empty.
-        let body = transport::read_body(&url, request.path, response).await?;
-        let raw = RawReply { url, status, headers, body, reporting: self.transport.reporting };
-        reply::parse_untyped_json(request.path, &raw)?;
-        Err(ClientError::bad_reply(request.path, "unexpected content type"))
+        self.transport.start_stream(request, content_type).await?.or_else(|raw| {
+            reply::parse_untyped_json(request.path, &raw)?;
+            Err(ClientError::bad_reply(request.path, "unexpected content type"))
+        })
     }
 }

@@ -59,7 +59,7 @@ pub mod wire;
 pub use audit::{AuditPage, AuditQuery, AuditRecord};
 pub use builder::ClientBuilder;
 pub use client::{Client, Method};
-pub use cluster::{Download, NodeHealth};
+pub use cluster::NodeHealth;
 pub use error::ClientError;
 pub use policy::{DraftChange, ExplainedPolicy, Policy, PolicyAnswer, PolicyChange, PolicyQuestion};
 pub use provider::{NewProvider, Provider, ProviderType};
@@ -75,6 +75,6 @@ pub use token::{
 pub use token_import::{ImportLine, ImportRow, PreviewedToken, UnlistedRows};
 pub use token_list::{ShowRequest, TokenPage, TokenRow};
 pub use token_lookup::{DueOtp, OtpMoment, OtpOwner, TokenChallenge};
-pub use transport::UrlChoice;
+pub use transport::{Download, UrlChoice};
 pub use user::{ImportedUsers, UserPage, UserQuery, UserRow};
 pub use validate::{Challenge, CheckRequest, TransactionStatus, Verdict};

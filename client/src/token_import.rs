@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::transport::{Payload, Request, read_lines};
+use crate::reply::Reply;
+use crate::transport::{Payload, Request};
 
 /// A line of an import report. The first has `total`, the following ones `rows`, and the last `done`.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -98,8 +99,11 @@ impl Client {
             }
             Err(error) => parse_error = Some(error),
         };
-        let (url, response) = self.transport.start_stream(&request).await?;
-        read_lines(&url, path, response, self.transport.reporting, &mut on_line).await?;
+        let report = self.transport.start_stream(&request, "application/x-ndjson").await?.or_else(|raw| {
+            Reply::parse(path, &raw)?.ensure_ok()?;
+            Err(ClientError::bad_reply(path, "expected line-delimited JSON"))
+        })?;
+        report.read_lines(path, &mut on_line).await?;
         match parse_error {
             Some(parse_error) => Err(parse_error),
             None if finished => Ok(()),

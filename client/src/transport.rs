@@ -13,7 +13,7 @@ use reqwest::{Method, Response};
 use tessera_proto::RequestClass;
 
 use crate::error::ClientError;
-use crate::reply::{RawReply, Reply, Reporting, check_status};
+use crate::reply::{RawReply, Reporting, check_status};
 use crate::session::Session;
 
 /// Maximum size of a reply body.
@@ -27,8 +27,6 @@ const HEDGE_DELAY: Duration = Duration::from_secs(2);
 const REPLY_MARGIN: Duration = Duration::from_secs(5);
 /// Pause between rounds of connection attempts.
 const CONNECT_RETRY_DELAY: Duration = Duration::from_millis(500);
-/// The content type of a line-delimited JSON reply.
-const NDJSON: &str = "application/x-ndjson";
 /// Overall timeout for a streamed reply.
 const STREAM_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
 /// Timeout for the response headers, and for each chunk, of a streamed reply.
@@ -196,17 +194,11 @@ impl Transport {
         let reply_started = AtomicBool::new(false);
         let (mut order, mut in_flight) = (self.failover_order().into_iter(), FuturesUnordered::new());
         let mut failure = ClientError::NoUrls;
-        let send_to = |index: usize| {
-            let reply_started = &reply_started;
-            async move {
-                let node = self.nodes.get(index)?;
-                Some((index, node, self.attempt_with_progress(&node.url, request, reply_started).await))
-            }
-        };
         let mut try_next = true;
         loop {
-            if try_next && let Some(index) = order.next() {
-                in_flight.push(send_to(index));
+            if try_next && let Some((index, node)) = order.next() {
+                let attempt = self.attempt_with_progress(&node.url, request, &reply_started);
+                in_flight.push(async move { (index, node, attempt.await) });
             }
             try_next = true;
             // The node may be frozen, so also try the next one. Keep the first request open in case it completes.
@@ -221,8 +213,7 @@ impl Transport {
                     }
                 },
             };
-            let Some(completed) = completed else { return Err(failure) };
-            let Some((index, node, result)) = completed else { continue };
+            let Some((index, node, result)) = completed else { return Err(failure) };
             // The reply has finished or failed.
             reply_started.store(false, Ordering::Relaxed);
             match result {
@@ -284,32 +275,36 @@ impl Transport {
 
     /// Starts a request with a streamed reply. The timeout applies to the headers and to each chunk, not to
     /// the whole reply. Fails over only if the connection cannot be established.
+    ///
+    /// A reply with another status or content type is short, and is returned whole as the inner error.
     pub(crate) async fn start_stream(
         &self,
         request: &Request<'_>,
-    ) -> Result<(String, Response), ClientError> {
-        self.retry_connecting(|| self.stream_with_failover(request)).await
+        content_type: &str,
+    ) -> Result<Result<Download, RawReply>, ClientError> {
+        let Download { url, response } = self.retry_connecting(|| self.stream_with_failover(request)).await?;
+        let (status, headers) = (response.status().as_u16(), response.headers().clone());
+        let actual_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+        if status == 200 && actual_type.is_some_and(|actual| actual.starts_with(content_type)) {
+            return Ok(Ok(Download { url, response }));
+        }
+        let body = read_body(&url, request.path, response).await?;
+        Ok(Err(RawReply { url, status, headers, body, reporting: self.reporting }))
     }
 
-    async fn stream_with_failover(&self, request: &Request<'_>) -> Result<(String, Response), ClientError> {
+    async fn stream_with_failover(&self, request: &Request<'_>) -> Result<Download, ClientError> {
         let mut failure = ClientError::NoUrls;
-        for index in self.failover_order() {
-            let Some(node) = self.nodes.get(index) else { continue };
-            let session = self.session().clone();
+        for (_, node) in self.failover_order() {
+            let (url, session) = (node.url.clone(), self.session().clone());
             // Override the client's request timeout; the effective limit is the per-chunk timeout.
-            let prepared = self.prepare(&node.url, request, session.as_ref()).timeout(STREAM_TIMEOUT);
-            let completed = tokio::time::timeout(CHUNK_TIMEOUT, prepared.send()).await;
-            let url = node.url.clone();
-            match completed {
-                Ok(Ok(response)) => return Ok((url, response)),
-                Ok(Err(error)) => {
-                    let error = transport_error(&url, error);
-                    if !matches!(error, ClientError::Connect { .. }) {
-                        return Err(error);
-                    }
+            let prepared = self.prepare(&url, request, session.as_ref()).timeout(STREAM_TIMEOUT);
+            match tokio::time::timeout(CHUNK_TIMEOUT, prepared.send()).await {
+                Ok(Ok(response)) => return Ok(Download { url, response }),
+                Ok(Err(error)) if error.is_connect() => {
                     self.mark_unreachable(node);
-                    failure = error;
+                    failure = transport_error(&url, error);
                 }
+                Ok(Err(error)) => return Err(transport_error(&url, error)),
                 Err(_) => return Err(ClientError::Timeout { url }),
             }
         }
@@ -364,19 +359,16 @@ impl Transport {
         }
     }
 
-    /// Returns the node indices in failover order.
-    fn failover_order(&self) -> Vec<usize> {
+    /// Returns the nodes with their indices, in failover order.
+    fn failover_order(&self) -> Vec<(usize, &Node)> {
         let first = match self.choice {
             UrlChoice::RoundRobin => self.next.fetch_add(1, Ordering::Relaxed),
             UrlChoice::Pinned => self.next.load(Ordering::Relaxed),
         };
-        let count = self.nodes.len().max(1);
         let now = self.elapsed_ms();
-        let mut order: Vec<usize> =
-            (0..self.nodes.len()).map(|step| (first % count).saturating_add(step) % count).collect();
-        order.sort_by_key(|index| {
-            self.nodes.get(*index).is_some_and(|node| node.backoff_until.load(Ordering::Relaxed) > now)
-        });
+        let mut order: Vec<_> = self.nodes.iter().enumerate().collect();
+        order.rotate_left(first % self.nodes.len().max(1));
+        order.sort_by_cached_key(|(_, node)| node.backoff_until.load(Ordering::Relaxed) > now);
         order
     }
 
@@ -404,47 +396,54 @@ fn sensitive_header(text: &str) -> HeaderValue {
     value
 }
 
-/// Calls `callback` for every line of an NDJSON reply as it arrives. Any other content type is an error.
-pub(crate) async fn read_lines(
-    url: &str,
-    path: &str,
-    mut response: Response,
-    reporting: Reporting,
-    callback: &mut (dyn FnMut(&[u8]) + Send),
-) -> Result<(), ClientError> {
-    let (status, headers) = (response.status().as_u16(), response.headers().clone());
-    let content_type =
-        headers.get(CONTENT_TYPE).and_then(|content_type| content_type.to_str().ok()).unwrap_or_default();
-    if status != 200 || !content_type.starts_with(NDJSON) {
-        let body = read_body(url, path, response).await?;
-        let raw = RawReply { url: url.to_owned(), status, headers, body, reporting };
-        Reply::parse(path, &raw)?.ensure_ok()?;
-        return Err(ClientError::bad_reply(path, "expected line-delimited JSON"));
+/// A reply that is read chunk by chunk.
+#[derive(Debug)]
+pub struct Download {
+    url: String,
+    response: Response,
+}
+
+impl Download {
+    /// Returns the base URL of the node serving the download.
+    pub fn url(&self) -> &str {
+        &self.url
     }
-    let mut buffer: Vec<u8> = Vec::new();
-    while let Some(chunk) = next_chunk(url, &mut response).await? {
-        buffer.extend_from_slice(&chunk);
-        let complete = buffer.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end.saturating_add(1));
-        let partial_line = buffer.split_off(complete);
-        buffer.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()).for_each(&mut *callback);
-        buffer = partial_line;
-        if buffer.len() > REPLY_BYTES_MAX {
-            return Err(ClientError::bad_reply(path, "exceeds the 256 MiB limit"));
+
+    /// Returns the next chunk, or `None` at the end. The caller must check the content for truncation.
+    ///
+    /// # Errors
+    /// Fails if the connection is lost or no data arrives for a minute.
+    pub async fn next(&mut self) -> Result<Option<Vec<u8>>, ClientError> {
+        match tokio::time::timeout(CHUNK_TIMEOUT, self.response.chunk()).await {
+            Ok(Ok(chunk)) => Ok(chunk.map(|bytes| bytes.to_vec())),
+            Ok(Err(error)) => Err(transport_error(&self.url, error)),
+            Err(_) => Err(ClientError::Timeout { url: self.url.clone() }),
         }
     }
-    Ok(())
-}
 
-/// Returns the next chunk of a stream, or `None` at the end.
-pub(crate) async fn next_chunk(url: &str, response: &mut Response) -> Result<Option<Vec<u8>>, ClientError> {
-    match tokio::time::timeout(CHUNK_TIMEOUT, response.chunk()).await {
-        Ok(Ok(chunk)) => Ok(chunk.map(|bytes| bytes.to_vec())),
-        Ok(Err(error)) => Err(transport_error(url, error)),
-        Err(_) => Err(ClientError::Timeout { url: url.to_owned() }),
+    /// Calls `callback` for every line as it arrives.
+    pub(crate) async fn read_lines(
+        mut self,
+        path: &str,
+        callback: &mut (dyn FnMut(&[u8]) + Send),
+    ) -> Result<(), ClientError> {
+        let mut buffer: Vec<u8> = Vec::new();
+        while let Some(chunk) = self.next().await? {
+            buffer.extend_from_slice(&chunk);
+            let complete =
+                buffer.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end.saturating_add(1));
+            let partial_line = buffer.split_off(complete);
+            buffer.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()).for_each(&mut *callback);
+            buffer = partial_line;
+            if buffer.len() > REPLY_BYTES_MAX {
+                return Err(ClientError::bad_reply(path, "exceeds the 256 MiB limit"));
+            }
+        }
+        Ok(())
     }
 }
 
-pub(crate) async fn read_body(url: &str, path: &str, mut response: Response) -> Result<Vec<u8>, ClientError> {
+async fn read_body(url: &str, path: &str, mut response: Response) -> Result<Vec<u8>, ClientError> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|error| transport_error(url, error))? {
         if body.len().saturating_add(chunk.len()) > REPLY_BYTES_MAX {
