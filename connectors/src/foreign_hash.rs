@@ -4,7 +4,7 @@ use tessera_core::algo::foreign_hash::{CryptScheme, ForeignHash};
 use tessera_core::secret::SecretText;
 
 use crate::admin_password;
-use crate::password::{PASSWORD_BYTES_MAX, check_database_password};
+use crate::password::{HashSource, PASSWORD_BYTES_MAX, check_hash};
 
 pub(crate) fn verify(foreign: &ForeignHash, password: &SecretText) -> bool {
     let ForeignHash::Crypt { hash, pepper } = foreign else {
@@ -19,7 +19,7 @@ pub(crate) fn verify(foreign: &ForeignHash, password: &SecretText) -> bool {
         Ok(CryptScheme::Argon2) => admin_password::verify(hash, &input),
         Ok(CryptScheme::Pbkdf2(parsed)) => parsed.verify(input.expose().as_bytes()),
         Ok(CryptScheme::ShaCrypt | CryptScheme::Bcrypt) => {
-            check_database_password(hash.expose(), input.expose().as_bytes()).is_match()
+            check_hash(HashSource::Database, hash.expose(), input.expose().as_bytes()).is_match()
         }
         Err(_) => false,
     }

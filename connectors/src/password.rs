@@ -66,23 +66,13 @@ impl PasswordVerdict {
     }
 }
 
-/// Checks `submitted` against `stored`, the second field of a password file line.
+/// Checks `submitted` against `stored`, a hash in one of the schemes that its `source` may use.
 ///
 /// An empty hash matches nothing, and neither does a password that is longer than [`PASSWORD_BYTES_MAX`] or that
 /// contains a NUL byte (`crypt(3)` takes C strings, so it would be cut off there). May take up to about a second
 /// of CPU time, so do not call it on an async worker thread.
 #[must_use]
-pub fn check_password(stored: &str, submitted: &[u8]) -> PasswordVerdict {
-    check_hash(HashSource::File, stored, submitted)
-}
-
-/// Like [`check_password`], but also supports the schemes found in databases.
-#[must_use]
-pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdict {
-    check_hash(HashSource::Database, stored, submitted)
-}
-
-pub(crate) fn check_hash(source: HashSource, stored: &str, submitted: &[u8]) -> PasswordVerdict {
+pub fn check_hash(source: HashSource, stored: &str, submitted: &[u8]) -> PasswordVerdict {
     let hash = source.strip_wrapper(stored);
     if hash.is_empty() || submitted.len() > PASSWORD_BYTES_MAX || submitted.contains(&0) {
         return PasswordVerdict::Mismatch;

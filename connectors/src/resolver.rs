@@ -50,7 +50,7 @@ pub(crate) use definition::{Definition, file_path};
 pub(crate) use http::{Entra, HttpResolver, Scim};
 pub(crate) use ldap::LdapResolver;
 pub(crate) use managed::ManagedResolver;
-pub use passwd::{FILE_BYTES_MAX, FILE_CHECK_INTERVAL, LoadError, PasswdResolver};
+pub use passwd::{FILE_BYTES_MAX, PasswdResolver};
 pub use proof::Inspection;
 pub(crate) use proof::prove;
 pub(crate) use sql::SqlResolver;

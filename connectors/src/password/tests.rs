@@ -6,7 +6,11 @@ const PASSWORD_WITH_UMLAUTS: &str = "Geheim-Wörter-äöü";
 
 #[track_caller]
 fn check(stored: &str, submitted: &str, expected: PasswordVerdict) {
-    assert_eq!(check_password(stored, submitted.as_bytes()), expected, "{stored} {submitted:?}");
+    assert_eq!(
+        check_hash(HashSource::File, stored, submitted.as_bytes()),
+        expected,
+        "{stored} {submitted:?}"
+    );
 }
 
 #[track_caller]
@@ -194,7 +198,7 @@ fn database_hashes_accept_only_the_right_password() {
         ("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", "_3...abcdh0aDLqwg2kg"),
         ("password", "$1$abcdefgh$G//4keteveJp0qb8z2DxG/"),
     ] {
-        let verdict = |password: &str| check_database_password(stored, password.as_bytes());
+        let verdict = |password: &str| check_hash(HashSource::Database, stored, password.as_bytes());
         assert_eq!(verdict(password), PasswordVerdict::Match, "{stored}");
         for wrong in [format!("x{password}").as_str(), "", stored] {
             assert_eq!(verdict(wrong), PasswordVerdict::Mismatch, "{stored} {wrong}");
@@ -236,12 +240,12 @@ fn unusable_database_hashes_report_the_reason() {
         ("_zzzz/0zaaJ21YkuNnM0", TooManyRounds),
         ("_..../0zaaJ21YkuNnM0", Malformed),
     ] {
-        let verdict = check_database_password(stored, b"password");
+        let verdict = check_hash(HashSource::Database, stored, b"password");
         assert_eq!(verdict, PasswordVerdict::Unusable(reason), "{stored}");
         let problem = find_problem(HashSource::Database, stored);
         assert_eq!(problem.map(|problem| problem.reason), Some(reason), "{stored}");
     }
-    assert_eq!(check_database_password("", b""), PasswordVerdict::Mismatch);
+    assert_eq!(check_hash(HashSource::Database, "", b""), PasswordVerdict::Mismatch);
 }
 
 #[test]
@@ -280,7 +284,7 @@ fn hashes_of_privacyidea_and_web_applications_are_verified() {
         // The same salt, with a padding bit set.
         "$2$04$fGksZmYo5ajBUvE4f/xZKfHT9f/bCQddacSN83yKA83iO2SOxZxYO",
     ] {
-        let verdict = |password: &str| check_database_password(stored, password.as_bytes());
+        let verdict = |password: &str| check_hash(HashSource::Database, stored, password.as_bytes());
         assert_eq!(verdict("Pass-wört1"), PasswordVerdict::Match, "{stored}");
         for wrong in ["Pass-wört2", "Pass-wört1\0", "", stored] {
             assert_eq!(verdict(wrong), PasswordVerdict::Mismatch, "{stored} {wrong}");

@@ -1,6 +1,6 @@
 //! Resolver for files in `/etc/passwd` format.
 //!
-//! The file is parsed once and kept in a hash table. At most once per [`FILE_CHECK_INTERVAL`], one caller checks the
+//! The file is parsed once and kept in a hash table. At most once per [`CHECK_INTERVAL_MS`], one caller checks the
 //! file's metadata (inode, size, timestamps) and reloads the file if it has changed. Other callers keep using the old
 //! data in the meantime, so a change can take the interval plus the load time to appear. If the file becomes unusable,
 //! lookups fail rather than use the old data, which may include users who have since been removed.
@@ -16,7 +16,7 @@ mod table;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
@@ -25,16 +25,14 @@ use tessera_core::resolver::failure::FailureCause;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
+pub use self::file::FILE_BYTES_MAX;
 use self::file::Snapshot;
-pub use self::file::{FILE_BYTES_MAX, LoadError};
 use self::table::{InvalidLine, Table};
 use super::{Inspection, ResolverError, ResolverFuture, UserIdResolver, only_user};
 use crate::password::{HashSource, HashSurvey};
 
 /// Minimum interval between checks for file changes. Lookups in between make no system calls.
-pub const FILE_CHECK_INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
-
-const INTERVAL_MS: u64 = 250;
+const CHECK_INTERVAL_MS: u64 = 250;
 
 /// A resolver that reads a password file. Cloning is cheap and shares the loaded file.
 #[derive(Debug, Clone)]
@@ -46,7 +44,7 @@ impl PasswdResolver {
     /// Loads the file. Performs blocking I/O.
     ///
     /// An unusable file is not an error here. Lookups report the reason, and the resolver checks the file again after
-    /// [`FILE_CHECK_INTERVAL`], so that it recovers automatically.
+    /// [`CHECK_INTERVAL_MS`], so that it recovers automatically.
     #[must_use]
     pub fn new(name: &str, path: PathBuf) -> Self {
         let snapshot = file::load(&path, name);
@@ -259,7 +257,7 @@ impl FileState {
     }
 }
 
-/// Lets one caller per [`FILE_CHECK_INTERVAL`] check the file.
+/// Lets one caller per [`CHECK_INTERVAL_MS`] check the file.
 #[derive(Debug, Default)]
 struct CheckTimer {
     next_check_ms: AtomicU64,
@@ -268,7 +266,7 @@ struct CheckTimer {
 impl CheckTimer {
     /// Returns true for exactly one caller once the interval has elapsed.
     fn is_due(&self, now_ms: u64) -> bool {
-        let postpone = |due_ms| (now_ms >= due_ms).then(|| now_ms.saturating_add(INTERVAL_MS));
+        let postpone = |due_ms| (now_ms >= due_ms).then(|| now_ms.saturating_add(CHECK_INTERVAL_MS));
         self.next_check_ms.try_update(Ordering::Relaxed, Ordering::Relaxed, postpone).is_ok()
     }
 }

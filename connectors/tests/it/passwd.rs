@@ -5,7 +5,7 @@ use std::io::Write;
 use std::time::Instant;
 
 use tempfile::TempDir;
-use tessera_connectors::password::{HashSource, PasswordVerdict, UnusableHash, check_password};
+use tessera_connectors::password::{HashSource, PasswordVerdict, UnusableHash, check_hash};
 use tessera_connectors::resolver::{
     FILE_BYTES_MAX, PasswdResolver, PasswordCheck, ResolverError, UserIdResolver,
 };
@@ -99,7 +99,7 @@ async fn passwords_are_verified_by_uid() {
             PasswordCheck::Decided(verdict) => verdict,
             PasswordCheck::Hash(source, hash) => {
                 assert!(matches!(source, HashSource::File));
-                check_password(hash.expose(), password.as_bytes())
+                check_hash(HashSource::File, hash.expose(), password.as_bytes())
             }
         };
         assert_eq!(verdict, expected, "{uid} {password:?}");

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tessera_connectors::password::{
-    check_database_password, has_scheme, hash_password, is_hash, is_placeholder,
+    HashSource, check_hash, has_scheme, hash_password, is_hash, is_placeholder,
 };
 use tessera_core::decide::users::resolver::stored_users;
 use tessera_core::import::managed_users::{
@@ -123,7 +123,7 @@ fn hash_user_password(
     let known = stored.get(user.userid.as_str());
     let same = known.filter(|known| {
         !known.password.is_empty()
-            && check_database_password(&known.password, user.password.as_bytes()).is_match()
+            && check_hash(HashSource::Database, &known.password, user.password.as_bytes()).is_match()
     });
     let hash = match same {
         Some(known) => known.password.clone(),

@@ -22,7 +22,7 @@ const SETTLING_TIME: Duration = Duration::from_millis(50);
 const READS_MAX: usize = 20;
 
 #[derive(Debug, thiserror::Error)]
-pub enum LoadError {
+pub(super) enum LoadError {
     #[error("failed to read password file {path}")]
     Unreadable {
         path: PathBuf,
