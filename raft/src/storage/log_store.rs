@@ -56,10 +56,6 @@ enum LogStoreError {
     MissingEntry { index: u64, first: Option<u64>, last: Option<u64> },
     #[error("cannot truncate the log at index {from}: entries up to {purged_index} are already purged")]
     TruncatePurged { from: u64, purged_index: u64 },
-    #[error("the log writer thread exited without replying")]
-    WriterExited,
-    #[error(transparent)]
-    Wal(#[from] WalFailure),
 }
 
 /// Size of the log in memory.
@@ -114,17 +110,15 @@ impl Cache {
     }
 
     fn truncate(&mut self, from: u64) {
-        while let Some(entry) = self.entries.back().filter(|entry| entry.log_id.index >= from) {
-            self.bytes = self.bytes.saturating_sub(size(entry));
-            self.entries.pop_back();
+        while let Some(entry) = self.entries.pop_back_if(|entry| entry.log_id.index >= from) {
+            self.bytes = self.bytes.saturating_sub(size(&entry));
         }
     }
 
     fn purge(&mut self, upto: LogId) {
         self.purged = Some(upto);
-        while let Some(entry) = self.entries.front().filter(|entry| entry.log_id.index <= upto.index) {
-            self.bytes = self.bytes.saturating_sub(size(entry));
-            self.entries.pop_front();
+        while let Some(entry) = self.entries.pop_front_if(|entry| entry.log_id.index <= upto.index) {
+            self.bytes = self.bytes.saturating_sub(size(&entry));
         }
     }
 
@@ -325,9 +319,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
-        let (done, saved) = completion_channel();
-        self.wal.save_vote(uncommit_own_vote(self.reader.node, vote_record(vote)), done);
-        wait(saved).await.map_err(io::Error::other)?;
+        let record = uncommit_own_vote(self.reader.node, vote_record(vote));
+        write_durably(|done| self.wal.save_vote(record, done)).await?;
         self.reader.cache.lock().vote = Some(*vote);
         Ok(())
     }
@@ -383,9 +376,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             cache.truncate(from);
             cache.last()
         };
-        let (done, deleted) = completion_channel();
-        self.wal.truncate(from, last.map(Into::into), done);
-        wait(deleted).await.map_err(io::Error::other)?;
+        write_durably(|done| self.wal.truncate(from, last.map(Into::into), done)).await?;
         self.reader.synced_below.send_replace(last.next_index());
         Ok(())
     }
@@ -405,17 +396,12 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 }
 
-fn completion_channel() -> (Completion, oneshot::Receiver<Result<(), WalFailure>>) {
-    let (sender, receiver) = oneshot::channel();
-    let done: Completion = Box::new(|outcome| {
-        // Ignore send errors, because the caller may have been cancelled.
-        let _ = sender.send(outcome);
-    });
-    (done, receiver)
-}
-
-async fn wait(receiver: oneshot::Receiver<Result<(), WalFailure>>) -> Result<(), LogStoreError> {
-    Ok(receiver.await.map_err(|_| LogStoreError::WriterExited)??)
+/// Sends a request to the writer thread and waits for its completion.
+async fn write_durably(send: impl FnOnce(Completion)) -> io::Result<()> {
+    let (sender, outcome) = oneshot::channel::<Result<(), WalFailure>>();
+    // Ignore send errors, because the caller may have been cancelled.
+    send(Box::new(|outcome| drop(sender.send(outcome))));
+    Ok(outcome.await.map_err(|_| io::Error::other("the log writer thread exited without replying"))??)
 }
 
 fn vote_record(vote: &Vote) -> VoteRecord {

@@ -15,9 +15,9 @@ use std::thread::JoinHandle;
 use parking_lot::Mutex;
 use thiserror::Error;
 
-use self::high_water_mark::{HighWaterMark, HighWaterMarkFile};
+use self::high_water_mark::HighWaterMarkFile;
 use self::segment::{ActiveSegment, SegmentHeader};
-use self::writer::{Request, Writer, WriterState};
+use self::writer::{Change, Request, Writer, WriterState};
 use crate::diagnostics::histogram::Latency;
 use crate::format::ids::{ClusterId, NodeId, check_owner};
 use crate::storage::disk::io_error;
@@ -87,6 +87,10 @@ impl WalConfig {
 
     fn mark_path(&self) -> PathBuf {
         self.dir.join("wal.mark")
+    }
+
+    fn segment_header(&self, number: u64, first_sequence: u64) -> SegmentHeader {
+        SegmentHeader { cluster: self.cluster, node: self.node, number, first_sequence }
     }
 
     fn check_owner(&self, path: &Path, cluster: ClusterId, node: NodeId) -> Result<(), OpenError> {
@@ -160,8 +164,7 @@ impl Wal {
             last_purged: contents.purged,
             committed: contents.committed,
         };
-        let sequence = recovered.next_sequence.saturating_sub(1);
-        let mark = HighWaterMark::new(config.node, sequence, position.last, position.vote);
+        let mark = position.mark(config.node);
         let mark_path = config.mark_path();
         let create_mark =
             || HighWaterMarkFile::create(&mark_path, &mark).map_err(io_error("write", &mark_path));
@@ -174,12 +177,7 @@ impl Wal {
             None => {
                 // Create the high-water mark file first, because recovery rejects a log that has segments but no mark.
                 let mark = create_mark()?;
-                let header = SegmentHeader {
-                    cluster: config.cluster,
-                    node: config.node,
-                    number: 1,
-                    first_sequence: recovered.next_sequence,
-                };
+                let header = config.segment_header(1, recovered.next_sequence);
                 let active =
                     ActiveSegment::create(&dir, &header).map_err(io_error("create a segment in", &dir))?;
                 (active, mark)
@@ -209,21 +207,21 @@ impl Wal {
 
     /// Appends entries to the end of the log.
     pub fn append(&self, entries: Vec<EntryRecord>, done: Completion) {
-        self.send(Request::Append { entries, done });
+        self.send(Request::Write(Change::Append(entries), done));
     }
 
     pub fn save_vote(&self, vote: VoteRecord, done: Completion) {
-        self.send(Request::Vote { vote, done });
+        self.send(Request::Write(Change::Vote(vote), done));
     }
 
     /// Deletes the entries starting at index `from`. `last` is the new last entry, even if it was already purged.
     pub fn truncate(&self, from: u64, last: Option<LogPosition>, done: Completion) {
-        self.send(Request::Truncate { from, last, done });
+        self.send(Request::Write(Change::Truncate { from, last }, done));
     }
 
     /// Deletes the entries up to and including `upto`, which a durable snapshot must cover.
     pub fn purge(&self, upto: LogPosition, done: Completion) {
-        self.send(Request::Purge { upto, done });
+        self.send(Request::Write(Change::Purge(upto), done));
     }
 
     /// Sets the committed position. It is persisted with the next write.

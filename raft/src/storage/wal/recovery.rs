@@ -132,22 +132,14 @@ impl ReplayState {
                 if let Some(purged) = self.contents.purged.filter(|purged| from <= purged.index) {
                     return Err(Corruption::TruncatedBelowPurged { from, purged: purged.index });
                 }
-                while self.contents.entries.back().is_some_and(|entry| entry.position.index >= from) {
-                    self.contents.entries.pop_back();
-                }
+                while self.contents.entries.pop_back_if(|entry| entry.position.index >= from).is_some() {}
                 self.expected = Some(self.expected.map_or(from, |expected| expected.min(from)));
             }
-            Record::Purge(position) => {
-                self.contents.purged = Some(position);
-                while self
-                    .contents
-                    .entries
-                    .front()
-                    .is_some_and(|entry| entry.position.index <= position.index)
-                {
-                    self.contents.entries.pop_front();
-                }
-                self.expected = self.expected.map(|next| next.max(position.index.saturating_add(1)));
+            Record::Purge(upto) => {
+                self.contents.purged = Some(upto);
+                let entries = &mut self.contents.entries;
+                while entries.pop_front_if(|entry| entry.position.index <= upto.index).is_some() {}
+                self.expected = self.expected.map(|next| next.max(upto.index.saturating_add(1)));
             }
         }
         Ok(())
@@ -277,7 +269,7 @@ fn read_segment(
     let mut last_index = None;
     let mut torn_bytes = 0;
     loop {
-        let offset = byte_offset(at);
+        let offset = at as u64;
         let rest = bytes.get(at..).unwrap_or_default();
         if rest.iter().all(|byte| *byte == 0) && (is_newest || rest.is_empty()) {
             break;
@@ -303,13 +295,12 @@ fn read_segment(
                 if let Some(later) = find_later_write(rest, sequence) {
                     return Err((offset, Corruption::BadRecord { error, later_record: later }));
                 }
-                let torn_len = rest.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
-                torn_bytes = byte_offset(torn_len);
+                torn_bytes = rest.iter().rposition(|byte| *byte != 0).map_or(0, |last| last as u64 + 1);
                 break;
             }
         }
     }
-    Ok(SegmentSummary { next_sequence: sequence, used_bytes: byte_offset(at), last_index, torn_bytes })
+    Ok(SegmentSummary { next_sequence: sequence, used_bytes: at as u64, last_index, torn_bytes })
 }
 
 /// Scans byte by byte past an invalid record for a valid record from a later write.
@@ -323,8 +314,4 @@ fn find_later_write(bytes: &[u8], bad_sequence: u64) -> Option<u64> {
         let write_start = decoded.sequence.saturating_sub(u64::from(decoded.index_in_write));
         (write_start > bad_sequence).then_some(decoded.sequence)
     })
-}
-
-fn byte_offset(at: usize) -> u64 {
-    u64::try_from(at).unwrap_or(u64::MAX)
 }

@@ -162,8 +162,7 @@ impl ActiveSegment {
 
     /// Appends records; they are durable after [`Self::sync`].
     pub(super) fn append(&mut self, records: &[u8]) -> io::Result<()> {
-        let length = u64::try_from(records.len()).map_err(io::Error::other)?;
-        let end = self.used.saturating_add(length);
+        let end = self.used.saturating_add(records.len() as u64);
         self.file.write_all_at(records, self.used)?;
         self.used = end;
         if end > self.filled {
@@ -186,12 +185,9 @@ impl ActiveSegment {
     /// Writes zeros from offset `from` to the next multiple of [`ZERO_FILL_BYTES`].
     fn zero_fill(&mut self, from: u64) -> io::Result<()> {
         let end = from.saturating_add(1).next_multiple_of(ZERO_FILL_BYTES);
-        let mut at = from;
-        while at < end {
-            let step = usize::try_from(end - at).unwrap_or(ZEROS.len()).min(ZEROS.len());
-            let zeros = ZEROS.get(..step).unwrap_or(&ZEROS);
-            self.file.write_all_at(zeros, at)?;
-            at = at.saturating_add(u64::try_from(step).map_err(io::Error::other)?);
+        for at in (from..end).step_by(ZEROS.len()) {
+            let rest = usize::try_from(end - at).unwrap_or(usize::MAX);
+            self.file.write_all_at(ZEROS.get(..rest).unwrap_or(&ZEROS), at)?;
         }
         self.filled = end;
         Ok(())

@@ -4,6 +4,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use proptest::prelude::*;
 
+use super::high_water_mark::HighWaterMark;
 use super::record::{DecodedRecord, Record, RecordError};
 use super::*;
 

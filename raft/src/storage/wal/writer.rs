@@ -15,7 +15,7 @@ use std::{fs, io};
 
 use super::high_water_mark::{HighWaterMark, HighWaterMarkFile};
 use super::record::{EntryRecord, LogPosition, Record, RecordTooLong, VoteRecord};
-use super::segment::{ActiveSegment, PendingSegment, SealedSegment, SegmentHeader};
+use super::segment::{ActiveSegment, PendingSegment, SealedSegment};
 use super::{Completion, Shared, WalConfig, WalFailure};
 use crate::diagnostics::fault_injection;
 use crate::storage::disk::is_fd_exhaustion;
@@ -25,22 +25,22 @@ const MAX_BATCH_BYTES: usize = 4 * 1024 * 1024;
 /// The buffer is freed if it grows beyond this capacity.
 const MAX_RETAINED_BUFFER: usize = 2 * MAX_BATCH_BYTES;
 
+pub(super) enum Change {
+    Append(Vec<EntryRecord>),
+    Vote(VoteRecord),
+    Truncate { from: u64, last: Option<LogPosition> },
+    Purge(LogPosition),
+}
+
 pub(super) enum Request {
-    Append { entries: Vec<EntryRecord>, done: Completion },
-    Vote { vote: VoteRecord, done: Completion },
-    Truncate { from: u64, last: Option<LogPosition>, done: Completion },
-    Purge { upto: LogPosition, done: Completion },
+    Write(Change, Completion),
     Close,
 }
 
 impl Request {
     pub(super) fn fail(self, failure: WalFailure) {
-        match self {
-            Self::Append { done, .. }
-            | Self::Vote { done, .. }
-            | Self::Truncate { done, .. }
-            | Self::Purge { done, .. } => done(Err(failure)),
-            Self::Close => {}
+        if let Self::Write(_, done) = self {
+            done(Err(failure));
         }
     }
 }
@@ -53,6 +53,12 @@ pub(super) struct WriterState {
     pub(super) vote: Option<VoteRecord>,
     pub(super) last_purged: Option<LogPosition>,
     pub(super) committed: Option<LogPosition>,
+}
+
+impl WriterState {
+    pub(super) fn mark(&self, node: u64) -> HighWaterMark {
+        HighWaterMark::new(node, self.next_sequence.saturating_sub(1), self.last, self.vote)
+    }
 }
 
 pub(super) struct Writer {
@@ -105,16 +111,11 @@ impl Writer {
         let mut next = Some(first);
         let early = fault_injection::early_ack_duration().map(|delay| Instant::now() + delay);
         while let Some(request) = next.take() {
-            let (outcome, done) = match request {
-                Request::Close => {
-                    close = true;
-                    break;
-                }
-                Request::Append { entries, done } => (self.stage_entries(entries), done),
-                Request::Vote { vote, done } => (self.stage_vote(vote), done),
-                Request::Truncate { from, last, done } => (self.stage_truncate(from, last), done),
-                Request::Purge { upto, done } => (self.stage_purge(upto), done),
+            let Request::Write(change, done) = request else {
+                close = true;
+                break;
             };
+            let outcome = self.stage_change(change);
             waiters.push(done);
             staged = staged.and(outcome.map_err(io::Error::other));
             if staged.is_ok() && self.buffer.len() < MAX_BATCH_BYTES {
@@ -150,22 +151,25 @@ impl Writer {
         Ok(())
     }
 
-    fn stage_vote(&mut self, vote: VoteRecord) -> Result<(), RecordTooLong> {
-        self.position.vote = Some(vote);
-        self.stage(&Record::Vote(vote))
-    }
-
-    fn stage_truncate(&mut self, from: u64, last: Option<LogPosition>) -> Result<(), RecordTooLong> {
-        self.position.last = last;
-        self.stage(&Record::Truncate { from })
-    }
-
-    fn stage_purge(&mut self, upto: LogPosition) -> Result<(), RecordTooLong> {
-        self.position.last_purged = Some(upto);
-        if self.position.last.is_none_or(|last| last.index <= upto.index) {
-            self.position.last = Some(upto);
+    fn stage_change(&mut self, change: Change) -> Result<(), RecordTooLong> {
+        match change {
+            Change::Append(entries) => self.stage_entries(entries),
+            Change::Vote(vote) => {
+                self.position.vote = Some(vote);
+                self.stage(&Record::Vote(vote))
+            }
+            Change::Truncate { from, last } => {
+                self.position.last = last;
+                self.stage(&Record::Truncate { from })
+            }
+            Change::Purge(upto) => {
+                self.position.last_purged = Some(upto);
+                if self.position.last.is_none_or(|last| last.index <= upto.index) {
+                    self.position.last = Some(upto);
+                }
+                self.stage(&Record::Purge(upto))
+            }
         }
-        self.stage(&Record::Purge(upto))
     }
 
     /// Writes and syncs the staged records. The committed position is only written along with other records, or when
@@ -193,23 +197,12 @@ impl Writer {
         }
         active.sync()?;
         self.shared.metrics.syncs.add(started.elapsed());
-        let bytes = u64::try_from(self.buffer.len()).unwrap_or(u64::MAX);
-        self.shared.metrics.bytes_written.fetch_add(bytes, Ordering::Relaxed);
-        self.write_mark()?;
+        self.shared.metrics.bytes_written.fetch_add(self.buffer.len() as u64, Ordering::Relaxed);
+        self.mark_file.write(&self.position.mark(self.config.node))?;
         if self.buffer.capacity() > MAX_RETAINED_BUFFER {
             self.buffer = Vec::new();
         }
         Ok(())
-    }
-
-    pub(super) fn write_mark(&self) -> io::Result<()> {
-        let WriterState { next_sequence, last, vote, .. } = self.position;
-        self.mark_file.write(&HighWaterMark::new(
-            self.config.node,
-            next_sequence.saturating_sub(1),
-            last,
-            vote,
-        ))
     }
 
     /// Starts a new segment if the current one is full, carrying over the vote and the purged and committed positions.
@@ -226,12 +219,7 @@ impl Writer {
             pending => pending?,
         };
         self.sealed.extend(self.active.take().map(ActiveSegment::seal).transpose()?);
-        let header = SegmentHeader {
-            cluster: self.config.cluster,
-            node: self.config.node,
-            number,
-            first_sequence: self.position.next_sequence,
-        };
+        let header = self.config.segment_header(number, self.position.next_sequence);
         self.active = Some(pending.complete(&header)?);
         let WriterState { vote, last_purged: purged, committed, .. } = self.position;
         let carried_over =
