@@ -175,17 +175,6 @@ impl SnapshotDir {
             .map_err(SnapshotError::AuditLog)
     }
 
-    #[must_use]
-    pub const fn cluster(&self) -> ClusterId {
-        self.cluster
-    }
-
-    /// Returns an empty header for this cluster.
-    #[must_use]
-    pub fn header(&self) -> SnapshotHeader {
-        SnapshotHeader { cluster: self.cluster, ..SnapshotHeader::default() }
-    }
-
     /// Lists the snapshots with a readable header and footer, newest first.
     pub fn list(&self) -> Result<Vec<SnapshotFile>, SnapshotError> {
         let mut found = Vec::new();

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
-use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor};
+use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor, level_of};
 use tessera_core::time::UnixMillis;
 
 use crate::audit_log::{ChainedRow, Gaps, next_chain_hash};
@@ -81,11 +81,10 @@ impl State {
                 CommandReply::Session(self.open_session(node, incarnation))
             }
             Command::ExpireSessions { idle_since } => {
-                let idle = |session: &Session| session.last_used < idle_since;
-                let expired: Vec<u64> =
-                    self.sessions.iter().filter(|(_, session)| idle(session)).map(|(id, _)| *id).collect();
-                for id in expired {
-                    self.sessions.remove(&id);
+                for (id, session) in &self.sessions.clone() {
+                    if session.last_used < idle_since {
+                        self.sessions.remove(id);
+                    }
                 }
                 CommandReply::Done
             }
@@ -101,13 +100,8 @@ impl State {
     fn set_time_back(&mut self, time: UnixMillis) {
         self.counters.time = self.counters.time.min(time);
         // Rewind the session timestamps too. Sessions last used "in the future" would otherwise expire far too late.
-        let ahead = |session: &Session| session.last_used > time;
-        let ids: Vec<u64> =
-            self.sessions.iter().filter(|(_, session)| ahead(session)).map(|(id, _)| *id).collect();
-        for id in ids {
-            if let Some(session) = self.sessions.get_mut(&id) {
-                session.last_used = time;
-            }
+        for (_, session) in &mut self.sessions {
+            session.last_used = session.last_used.min(time);
         }
     }
 
@@ -243,10 +237,7 @@ impl State {
     /// Returns the cluster's active format level.
     #[must_use]
     pub fn format_level(&self) -> u32 {
-        match self.records.get(&Key::FormatLevel).map(|slot| slot.record) {
-            Some(Record::FormatLevel(level)) => level,
-            _ => 1,
-        }
+        level_of(self)
     }
 
     /// Returns the number of records.

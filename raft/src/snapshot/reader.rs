@@ -69,11 +69,6 @@ impl SnapshotReader {
         })
     }
 
-    #[must_use]
-    pub fn header(&self) -> &SnapshotHeader {
-        &self.file.header
-    }
-
     /// Returns the next record and its section, or `None` at the end after verifying all checksums and counts.
     pub fn next_record(&mut self) -> Result<Option<(u8, &[u8])>, SnapshotError> {
         while self.block_offset == self.block.len() {
@@ -174,7 +169,7 @@ fn read_envelope<T: serde::de::DeserializeOwned>(
     let unreadable = |source| SnapshotError::Envelope { path: path.to_owned(), part, source };
     let head: [u8; codec::ENVELOPE_LEN] = read_at(input, at, path)?;
     let length = codec::envelope_len(kind, &head).map_err(unreadable)?;
-    let length_bytes = u64::try_from(length).unwrap_or(u64::MAX);
+    let length_bytes = length as u64;
     if at.saturating_add(length_bytes) > limit {
         return Err(corrupt(path, "envelope length is out of bounds"));
     }

@@ -23,20 +23,19 @@ pub(crate) fn store(
     last_applied: Option<LogId>,
     membership: &StoredMembership,
 ) -> Result<SnapshotFile, SnapshotError> {
-    let count = |n: usize| u64::try_from(n).unwrap_or(u64::MAX);
     let counts = vec![
         (COUNTERS_SECTION, 1),
-        (RECORDS_SECTION, count(state.len())),
-        (INDEX_REVISIONS_SECTION, count(state.index_revisions().count())),
-        (SESSIONS_SECTION, count(state.sessions().count())),
+        (RECORDS_SECTION, state.len() as u64),
+        (INDEX_REVISIONS_SECTION, state.index_revisions().count() as u64),
+        (SESSIONS_SECTION, state.sessions().count() as u64),
     ];
     let mut writer = dir.begin(SnapshotHeader {
+        cluster: dir.cluster,
         last_log_id: last_applied.map(Into::into),
         membership_log_id: membership.log_id().map(Into::into),
         membership: membership.membership().into(),
         format_level: state.format_level(),
         counts,
-        ..dir.header()
     })?;
     let mut push = |section: u8, bytes: Result<Vec<u8>, codec::CodecError>| {
         let bytes = bytes.map_err(SnapshotError::Record)?;
@@ -62,8 +61,8 @@ pub(crate) fn load(
     file: &SnapshotFile,
     supported_level: u32,
 ) -> Result<(State, Option<LogId>, StoredMembership), SnapshotError> {
-    let mut reader = SnapshotReader::open(&file.path, dir.cluster())?;
-    let header = reader.header().clone();
+    let mut reader = SnapshotReader::open(&file.path, dir.cluster)?;
+    let header = reader.file.header.clone();
     if header.format_level > supported_level {
         return Err(SnapshotError::UnsupportedLevel {
             found: header.format_level,
@@ -146,7 +145,7 @@ mod tests {
     fn newer_format_level_is_rejected() {
         let temp_dir = tempfile::tempdir().unwrap();
         let dir = SnapshotDir::open(temp_dir.path(), ClusterId(7)).unwrap();
-        let header = SnapshotHeader { format_level: 2, ..dir.header() };
+        let header = SnapshotHeader { cluster: dir.cluster, format_level: 2, ..SnapshotHeader::default() };
         let file = dir.begin(header).unwrap().finish().unwrap();
         assert!(matches!(
             load(&dir, &file, 1),

@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use sha2::{Digest as _, Sha256};
 
-use super::{Counters, State};
+use super::State;
 use crate::format::codec::{self, CodecError};
 
 /// A SHA-256 digest of the entire replicated state.
@@ -32,7 +32,7 @@ impl DigestBuilder<'_> {
         if encode(&mut self.buffer).is_err() {
             self.buffer.clear();
         }
-        self.hasher.update(u64::try_from(self.buffer.len()).unwrap_or(u64::MAX).to_be_bytes());
+        self.hasher.update((self.buffer.len() as u64).to_be_bytes());
         self.hasher.update(&self.buffer);
         self.items_since_step += 1;
         if self.items_since_step < ITEMS_PER_STEP {
@@ -58,18 +58,15 @@ impl State {
     }
 
     fn add_parts(&self, builder: &mut DigestBuilder<'_>) -> ControlFlow<()> {
-        let count = |number: usize| u64::try_from(number).unwrap_or(u64::MAX);
-        builder.add(|to| codec::write_plain(&self.records.sizes().map(count), to))?;
+        builder.add(|to| codec::write_plain(&self.records.sizes(), to))?;
         self.records.feed_digest(&mut |part| builder.add(part))?;
         for (id, session) in &self.sessions {
             let head = (id, session.node, session.incarnation, session.floor, session.last_used);
-            builder.add(|to| codec::write_plain(&(head, count(session.outcomes.len())), to))?;
+            builder.add(|to| codec::write_plain(&(head, session.outcomes.len()), to))?;
             for outcome in &*session.outcomes {
                 builder.add(|to| codec::write_plain(outcome, to))?;
             }
         }
-        let Counters { revision, created, sessions, time } = self.counters;
-        let counters = (revision, created, sessions, time, self.audit_head.number, self.audit_head.hash);
-        builder.add(|to| codec::write_plain(&counters, to))
+        builder.add(|to| codec::write_plain(&(self.counters, self.audit_head), to))
     }
 }

@@ -214,8 +214,7 @@ impl Records {
     /// Restores the revision of an index. All its members must already be restored.
     pub(super) fn restore_index(&mut self, index: &IndexKey, revision: Revision) {
         let prefix = encode_index_key(index);
-        let mut members = 0;
-        self.for_each_member(&prefix, |_| members += 1);
+        let members = self.members_of(&prefix).count() as u64;
         self.put_index_meta(&prefix, index, revision, members);
     }
 
@@ -260,17 +259,12 @@ impl Records {
     pub(super) fn index(&self, index: &IndexKey) -> (Revision, Vec<Key>) {
         let prefix = encode_index_key(index);
         let Some((revision, _)) = self.get_index_meta(&prefix) else { return (Revision(0), Vec::new()) };
-        let mut members = Vec::new();
-        self.for_each_member(&prefix, |member| members.push(key(member)));
-        (revision, members)
+        (revision, self.members_of(&prefix).map(key).collect())
     }
 
-    /// Calls `visit` with each encoded key in an index.
-    fn for_each_member(&self, prefix: &[u8], mut visit: impl FnMut(&[u8])) {
-        self.members
-            .iter_from(prefix)
-            .map_while(|(member, _)| member.strip_prefix(prefix))
-            .for_each(&mut visit);
+    /// Iterates over the encoded keys in an index.
+    fn members_of<'a>(&'a self, prefix: &'a [u8]) -> impl Iterator<Item = &'a [u8]> {
+        self.members.iter_from(prefix).map_while(move |(member, _)| member.strip_prefix(prefix))
     }
 
     /// Iterates over the indexes and their revisions in key order.

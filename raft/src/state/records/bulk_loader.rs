@@ -64,8 +64,8 @@ impl RecordLoader {
 
     pub(crate) fn add_index(&mut self, index: &IndexKey, revision: Revision) -> Result<(), CodecError> {
         self.sort_members();
-        let (prefix, mut count) = (encode_index_key(index), 0_u64);
-        self.records.for_each_member(&prefix, |_| count += 1);
+        let prefix = encode_index_key(index);
+        let count = self.records.members_of(&prefix).count() as u64;
         if count > 0 {
             self.buffer.clear();
             codec::write_plain(&(revision, count, index), &mut self.buffer)?;
