@@ -113,7 +113,8 @@ fn node_id_from_certificate(certificate: &[u8], cluster: &str) -> Option<NodeId>
 }
 
 impl Service {
-    fn authenticate<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
+    /// Returns the sender, as its certificate names it, and the message.
+    fn authenticate<T>(&self, request: Request<T>) -> Result<(NodeId, T), Status> {
         let rejection = || Status::unauthenticated("the certificate does not belong to this cluster");
         let certificates = request.peer_certs().ok_or_else(rejection)?;
         let certificate: &CertificateDer<'_> = certificates.first().ok_or_else(rejection)?;
@@ -126,7 +127,7 @@ impl Service {
         if let Some(source) = request.remote_addr() {
             self.context.peers.dialer.record_caller(sender, source.ip().to_canonical());
         }
-        Ok(sender)
+        Ok((sender, request.into_inner()))
     }
 
     fn check_cluster(&self, header: Option<proto::Header>) -> Result<proto::Header, Status> {
@@ -138,7 +139,7 @@ impl Service {
     }
 
     /// Rejects messages with the wrong cluster or recipient, a spoofed sender, or an incompatible format level.
-    fn check_header(&self, sender: NodeId, header: Option<proto::Header>) -> Result<NodeId, Status> {
+    fn check_header(&self, sender: NodeId, header: Option<proto::Header>) -> Result<(), Status> {
         let header = self.check_cluster(header)?;
         if header.to != self.context.node {
             return Err(Status::failed_precondition(format!(
@@ -146,7 +147,7 @@ impl Service {
                 header.to, self.context.node
             )));
         }
-        let sender = check_sender(sender, header.from)?;
+        check_sender(sender, header.from)?;
         // A node must not vote until the cluster has admitted it. Its data directory may have been wiped, in which case
         // it has forgotten its earlier votes.
         let own = self.context.identity.genesis();
@@ -170,8 +171,7 @@ impl Service {
             self.context.config.format_level,
             self.context.published_state.format_level(),
         )
-        .inspect_err(|status| self.log_rejection(sender, status))?;
-        Ok(sender)
+        .inspect_err(|status| self.log_rejection(sender, status))
     }
 
     /// Logs a rejection unless it repeats the last one for this peer.
@@ -201,9 +201,9 @@ impl Service {
 }
 
 /// Checks that the sender ID in the message matches the certificate.
-fn check_sender(sender: NodeId, claimed: NodeId) -> Result<NodeId, Status> {
+fn check_sender(sender: NodeId, claimed: NodeId) -> Result<(), Status> {
     if claimed == sender {
-        return Ok(sender);
+        return Ok(());
     }
     Err(Status::permission_denied(format!("node {sender} claims to be node {claimed}")))
 }
@@ -215,8 +215,8 @@ fn node_stopping_status(error: &dyn std::error::Error) -> Status {
 #[tonic::async_trait]
 impl proto::raft_server::Raft for Arc<Service> {
     async fn append(&self, request: Request<proto::AppendRequest>) -> RpcResult<proto::AppendReply> {
-        let sender = self.authenticate(&request)?;
-        self.handle_append(sender, request.into_inner()).await.map(Response::new)
+        let (sender, request) = self.authenticate(request)?;
+        self.handle_append(sender, request).await.map(Response::new)
     }
 
     type ReplicateStream = Replies<proto::AppendReply>;
@@ -225,13 +225,12 @@ impl proto::raft_server::Raft for Arc<Service> {
         &self,
         request: Request<Streaming<proto::AppendRequest>>,
     ) -> RpcResult<Self::ReplicateStream> {
-        let sender = self.authenticate(&request)?;
-        Ok(Response::new(Box::pin(self.clone().handle_append_stream(sender, request.into_inner()))))
+        let (sender, requests) = self.authenticate(request)?;
+        Ok(Response::new(Box::pin(self.clone().handle_append_stream(sender, requests))))
     }
 
     async fn vote(&self, request: Request<proto::VoteRequest>) -> RpcResult<proto::VoteReply> {
-        let sender = self.authenticate(&request)?;
-        let mut request = request.into_inner();
+        let (sender, mut request) = self.authenticate(request)?;
         self.check_header(sender, request.header.take())?;
         let request = VoteRequest {
             vote: required(request.vote, "vote")?.into(),
@@ -249,8 +248,7 @@ impl proto::raft_server::Raft for Arc<Service> {
     }
 
     async fn pre_vote(&self, request: Request<proto::PreVoteRequest>) -> RpcResult<proto::PreVoteReply> {
-        let sender = self.authenticate(&request)?;
-        let mut request = request.into_inner();
+        let (sender, mut request) = self.authenticate(request)?;
         self.check_header(sender, request.header.take())?;
         let last = request.last_log.map(LogId::from);
         let granted =
@@ -262,11 +260,10 @@ impl proto::raft_server::Raft for Arc<Service> {
         &self,
         request: Request<proto::TimeoutNowRequest>,
     ) -> RpcResult<proto::TimeoutNowReply> {
-        let sender = self.authenticate(&request)?;
-        let proto::TimeoutNowRequest { header, clock } = request.into_inner();
-        let from = self.check_header(sender, header)?;
+        let (sender, proto::TimeoutNowRequest { header, clock }) = self.authenticate(request)?;
+        self.check_header(sender, header)?;
         let metrics = server_metrics(&self.context.raft);
-        if metrics.current_leader != Some(from) {
+        if metrics.current_leader != Some(sender) {
             return Err(Status::permission_denied("only the leader can transfer leadership"));
         }
         self.context.clock.adopt_leader_time(clock);
@@ -296,8 +293,7 @@ impl proto::store_server::Store for Service {
         &self,
         request: Request<Streaming<proto::SnapshotFrame>>,
     ) -> RpcResult<proto::SnapshotReply> {
-        let sender = self.authenticate(&request)?;
-        let mut frames = request.into_inner();
+        let (sender, mut frames) = self.authenticate(request)?;
         let Some(Frame::Start(mut start)) = frames.message().await?.and_then(|frame| frame.frame) else {
             return Err(Status::invalid_argument("the snapshot stream must begin with a start frame"));
         };
@@ -328,8 +324,7 @@ impl proto::store_server::Store for Service {
         &self,
         request: Request<Streaming<proto::ForwardRequests>>,
     ) -> RpcResult<Self::ForwardStream> {
-        let sender = self.authenticate(&request)?;
-        let mut incoming = request.into_inner();
+        let (sender, mut incoming) = self.authenticate(request)?;
         let first =
             incoming.message().await?.ok_or_else(|| Status::invalid_argument("the stream is empty"))?;
         self.check_header(sender, first.header)?;
@@ -344,8 +339,7 @@ impl proto::store_server::Store for Service {
         &self,
         request: Request<proto::FetchHistoryRequest>,
     ) -> RpcResult<Self::FetchHistoryStream> {
-        let sender = self.authenticate(&request)?;
-        let request = request.into_inner();
+        let (sender, request) = self.authenticate(request)?;
         self.check_header(sender, request.header)?;
         let (sender, rows) = mpsc::channel(4);
         let context = self.context.clone();
@@ -354,10 +348,9 @@ impl proto::store_server::Store for Service {
     }
 
     async fn join(&self, request: Request<proto::JoinRequest>) -> RpcResult<proto::JoinReply> {
-        let sender = self.authenticate(&request)?;
-        let request = request.into_inner();
+        let (sender, request) = self.authenticate(request)?;
         let header = self.check_cluster(request.header.clone())?;
-        let sender = check_sender(sender, header.from)?;
+        check_sender(sender, header.from)?;
         if sender == self.context.node {
             return Err(Status::failed_precondition(format!("node {sender} sent a join request to itself")));
         }
@@ -365,8 +358,7 @@ impl proto::store_server::Store for Service {
     }
 
     async fn order(&self, request: Request<proto::OrderRequest>) -> RpcResult<proto::OrderReply> {
-        let sender = self.authenticate(&request)?;
-        let mut request = request.into_inner();
+        let (sender, mut request) = self.authenticate(request)?;
         self.check_header(sender, request.header.take())?;
         let result = match required(request.order, "order")? {
             Order::HandOverTo(target) => self.context.membership.transfer_leadership(target).await,
@@ -380,8 +372,7 @@ impl proto::store_server::Store for Service {
         &self,
         request: Request<proto::NodeStatusRequest>,
     ) -> RpcResult<proto::NodeStatusReply> {
-        let sender = self.authenticate(&request)?;
-        let proto::NodeStatusRequest { header, raft_addr } = request.into_inner();
+        let (sender, proto::NodeStatusRequest { header, raft_addr }) = self.authenticate(request)?;
         self.check_header(sender, header)?;
         self.context.peers.dialer.record_advertised(sender, raft_addr);
         Ok(Response::new(self.context.status_reply()))
@@ -415,7 +406,7 @@ impl Service {
             let Some(Frame::Data(data)) = frame.frame else {
                 return Err(Status::invalid_argument("expected a snapshot data frame"));
             };
-            received = received.saturating_add(u64::try_from(data.len()).unwrap_or(u64::MAX));
+            received = received.saturating_add(data.len() as u64);
             if received > bytes || chunks.send(data).await.is_err() {
                 break;
             }

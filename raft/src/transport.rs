@@ -38,7 +38,6 @@ pub(crate) const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
 pub(crate) const CONNECTION_WINDOW: u32 = 8 * 1024 * 1024;
 pub(crate) const SNAPSHOT_CHUNK_BYTES: usize = 256 * 1024;
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// HTTP/2 keep-alive interval and timeout.
 pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(2);
 
@@ -56,11 +55,8 @@ pub fn member_name(cluster: &str) -> String {
 
 /// Parses the node ID from a certificate name, if the name belongs to this cluster.
 pub(crate) fn parse_node_name(name: &str, cluster: &str) -> Option<NodeId> {
-    let id =
-        name.strip_prefix("node-")?.strip_suffix(".tessera")?.strip_suffix(cluster)?.strip_suffix('.')?;
-    let is_canonical =
-        !id.is_empty() && id.bytes().all(|b| b.is_ascii_digit()) && (id == "0" || !id.starts_with('0'));
-    if is_canonical { id.parse().ok() } else { None }
+    let node = name.strip_prefix("node-")?.split_once('.')?.0.parse().ok()?;
+    (name == node_name(cluster, node)).then_some(node)
 }
 
 impl From<LogId> for proto::LogId {

@@ -165,8 +165,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
     if quarantine::is_quarantined(&config.data_dir) {
         health.quarantine();
     }
-    let peers =
-        Peers::new(&config, cluster, disk.identity.clone(), published.clone(), clock.clone(), health.clone());
+    let peers = Peers::new(&config, disk.identity.clone(), clock.clone(), health.clone());
     let peers = Arc::new(peers.map_err(OpenError::Certificates)?);
     let network = Network { peers: peers.clone(), log: log.clone() };
     let raft_config = Arc::new(config.raft_config().map_err(raft_error)?);

@@ -21,7 +21,7 @@ use super::rollbacks::Rollbacks;
 use super::{CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, protobuf, required};
 use crate::config::StoreConfig;
 use crate::format::format_level::VERSION;
-use crate::format::type_config::{ClusterId, LogId, Member, NodeId, TypeConfig};
+use crate::format::type_config::{LogId, Member, NodeId, TypeConfig};
 use crate::proto;
 use crate::proto::raft_client::RaftClient;
 use crate::proto::store_client::StoreClient;
@@ -29,7 +29,6 @@ use crate::replica::batcher::Backlog;
 use crate::replica::cluster_time::{Clock, monotonic_ms};
 use crate::replica::raft_handle::wait_until;
 use crate::replica::readiness::Health;
-use crate::replica::state_machine::PublishedState;
 use crate::storage::identity_file::NodeIdentity;
 
 /// Two separate connections to a peer, so that heartbeats do not queue behind snapshot frames.
@@ -41,10 +40,7 @@ pub(super) struct PeerChannels {
 
 /// Connection pool and RPC client for all peers.
 pub(crate) struct Peers {
-    cluster: ClusterId,
-    node: NodeId,
     supported_level: u32,
-    published_state: Arc<PublishedState>,
     /// The last rejection from each peer, used to suppress repeated log messages.
     last_rejections: Mutex<BTreeMap<NodeId, String>>,
     pub(crate) dialer: Arc<Dialer>,
@@ -65,22 +61,17 @@ pub(crate) struct Peers {
 impl Peers {
     pub(crate) fn new(
         config: &StoreConfig,
-        cluster: ClusterId,
         node_identity: Arc<NodeIdentity>,
-        published: Arc<PublishedState>,
         clock: Arc<Clock>,
         health: Arc<Health>,
     ) -> Result<Self, BoxError> {
         Ok(Self {
-            cluster,
             node_identity,
             clock,
             dialer: Arc::new(Dialer::new(config, health.clone())?),
             health,
             paused: watch::Sender::new(false),
-            node: config.node_id,
             supported_level: config.format_level,
-            published_state: published,
             last_rejections: Mutex::default(),
             backlog: OnceLock::new(),
             rollbacks: Rollbacks::default(),
@@ -135,13 +126,14 @@ impl Peers {
     }
 
     pub(crate) fn header(&self, to: NodeId) -> proto::Header {
+        let (cluster, from) = self.node_identity.owner();
         proto::Header {
-            cluster_id: self.cluster.0.to_be_bytes().to_vec().into(),
-            from: self.node,
+            cluster_id: cluster.0.to_be_bytes().to_vec().into(),
+            from,
             to,
             genesis: self.node_identity.genesis().map(|genesis| genesis.to_vec().into()).unwrap_or_default(),
             level: self.supported_level,
-            active_level: self.published_state.format_level(),
+            active_level: self.health.format_level(),
             version: VERSION.to_owned(),
         }
     }
@@ -247,7 +239,7 @@ impl Peers {
         target: NodeId,
         address: &str,
     ) -> Result<proto::NodeStatusReply, Status> {
-        let raft_addr = self.dialer.own_address().to_owned();
+        let raft_addr = self.dialer.own_address.clone();
         let request = proto::NodeStatusRequest { header: Some(self.header(target)), raft_addr };
         let reply = self.store_client(target, address)?.node_status(request).await?.into_inner();
         self.health.record_applied_by_peer(reply.applied_index);

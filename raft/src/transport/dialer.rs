@@ -34,7 +34,7 @@ const CLONE_MEMORY: Duration = Duration::from_secs(600);
 
 pub(crate) struct Dialer {
     cluster: String,
-    own_address: String,
+    pub(super) own_address: String,
     seeds: BTreeSet<String>,
     health: Arc<Health>,
     pub(crate) tls: ArcSwap<PeerTls>,
@@ -58,10 +58,6 @@ impl Dialer {
             earlier_ips: Mutex::default(),
             advertised: Mutex::default(),
         })
-    }
-
-    pub(super) fn own_address(&self) -> &str {
-        &self.own_address
     }
 
     pub(crate) fn record_advertised(&self, node: NodeId, address: String) {

@@ -353,8 +353,7 @@ fn send_file(
     let mut frame = Frame::Start(start);
     while sender.blocking_send(proto::SnapshotFrame { frame: Some(frame) }).is_ok() {
         let mut data = Vec::with_capacity(SNAPSHOT_CHUNK_BYTES);
-        let limit = u64::try_from(SNAPSHOT_CHUNK_BYTES).unwrap_or(u64::MAX);
-        if (&mut file).take(limit).read_to_end(&mut data)? == 0 {
+        if (&mut file).take(SNAPSHOT_CHUNK_BYTES as u64).read_to_end(&mut data)? == 0 {
             break;
         }
         frame = Frame::Data(Bytes::from(data));

@@ -14,10 +14,9 @@ use tokio::time::timeout;
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 use tower::BoxError;
 
-use super::HANDSHAKE_TIMEOUT;
 use crate::config::NodeTls;
 
-const ACCEPT_TIMEOUT: Duration = Duration::from_secs(10);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(crate) struct PeerTls {
     acceptor: TlsAcceptor,
@@ -48,7 +47,7 @@ impl PeerTls {
 
     /// Returns `None` if the handshake fails, which must not stop the listener.
     pub(crate) async fn accept(self: Arc<Self>, tcp: TcpStream) -> Option<server::TlsStream<TcpStream>> {
-        let result = timeout(ACCEPT_TIMEOUT, self.acceptor.accept(tcp)).await.ok()?;
+        let result = timeout(HANDSHAKE_TIMEOUT, self.acceptor.accept(tcp)).await.ok()?;
         result.inspect_err(|error| tracing::debug!(%error, "the TLS handshake with a peer failed")).ok()
     }
 
