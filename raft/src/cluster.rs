@@ -115,8 +115,7 @@ impl Store {
     /// Returns true if this node was bootstrapped or has received entries or a snapshot from a leader.
     #[must_use]
     pub fn is_initialized(&self) -> bool {
-        self.inner.log.last_log_id().is_some()
-            || self.inner.published_state.applied().borrow().log_id.is_some()
+        self.inner.log.last_log_id().is_some() || self.inner.published_state.applied_index().is_some()
     }
 
     /// Uses these certificates for new peer connections. Open connections are not affected.

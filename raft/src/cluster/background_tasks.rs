@@ -190,8 +190,7 @@ async fn checkpoint_loop(context: Arc<NodeContext>) {
     let mut ticks = interval(config.checkpoint_interval);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while next_tick_as_leader(raft, &mut ticks).await {
-        let applied = published.applied().borrow().log_id.map(|id| id.index);
-        if applied == divergence.checkpoints.newest().map(|newest| newest.index) {
+        if published.applied_index() == divergence.checkpoints.newest().map(|newest| newest.index) {
             continue;
         }
         // On failure, the next tick or the next leader retries.

@@ -178,14 +178,15 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
     let forwarder = Arc::new(Forwarder::new(peers.clone(), tokio::runtime::Handle::current()));
     let local_read_indexes = ReadIndexBatcher::local(&raft);
     let proposer = Proposer { raft: raft.clone(), batcher: batcher.clone(), forwarder: forwarder.clone() };
-    let membership = MembershipManager::new(
+    let membership = MembershipManager {
         node,
-        config.timing,
-        raft.clone(),
-        batcher.clone(),
-        log.clone(),
-        peers.clone(),
-    );
+        timing: config.timing,
+        raft: raft.clone(),
+        batcher: batcher.clone(),
+        log: log.clone(),
+        peers: peers.clone(),
+        change_lock: tokio::sync::Mutex::default(),
+    };
     let (join_queue, join_requests) = JoinQueue::new();
     let context = Arc::new(NodeContext {
         advertised_member: Member { raft_addr: config.advertise.clone(), api_url: config.api_url.clone() },
@@ -225,7 +226,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
 /// Starts the election, audit log repair and maintenance tasks.
 fn start_tasks(context: &Arc<NodeContext>) {
     let NodeContext { raft, peers, health, config, .. } = &**context;
-    let driver = ElectionDriver {
+    let driver = Arc::new(ElectionDriver {
         raft: raft.clone(),
         peers: peers.clone(),
         timers: context.timers.clone(),
@@ -235,15 +236,8 @@ fn start_tasks(context: &Arc<NodeContext>) {
         timing: config.timing,
         node: context.node,
         jitter: Box::new(election::jitter),
-    };
-    spawn_critical(raft, driver.run());
-    let watchdog = election::pause_unfit_leader(
-        raft.clone(),
-        peers.clone(),
-        context.timers.clone(),
-        health.clone(),
-        config.timing,
-    );
-    spawn_critical(raft, watchdog);
+    });
+    spawn_critical(raft, driver.clone().run());
+    spawn_critical(raft, driver.pause_unfit_leader());
     background_tasks::start(context);
 }

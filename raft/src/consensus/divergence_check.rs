@@ -22,7 +22,7 @@ use crate::consensus::proposer::{CommitError, Proposer};
 use crate::format::batch::{Command, CommandReply, encode_command};
 use crate::format::type_config::NodeId;
 use crate::proto;
-use crate::replica::raft_handle::{Raft, server_metrics, wait_until};
+use crate::replica::raft_handle::{Raft, other_members, wait_until};
 use crate::replica::state_machine::PublishedState;
 use crate::state::{DIGEST_VERSION, StateDigest};
 use crate::transport::client::Peers;
@@ -110,9 +110,7 @@ impl Checkpoints {
             // After a snapshot is installed, the log may be replayed from an earlier index.
             own.retain(|known| known.index < checkpoint.index);
             own.push_back(checkpoint);
-            if own.len() > RETAINED_DIGESTS {
-                own.pop_front();
-            }
+            own.retain_back(RETAINED_DIGESTS);
         });
     }
 
@@ -235,9 +233,7 @@ impl DivergenceChecker {
             let mut wait = RETRY_DELAY_MIN;
             while self.poll_peers(None).await != PollResult::COMPLETE {
                 // Wait until there is a newer digest or the delay has passed.
-                if let Ok(ended) = timeout(wait, own.changed()).await
-                    && ended.is_err()
-                {
+                if let Ok(Err(_)) = timeout(wait, own.changed()).await {
                     return;
                 }
                 wait = (wait * 2).min(RETRY_DELAY_MAX);
@@ -245,19 +241,12 @@ impl DivergenceChecker {
         }
     }
 
-    fn peer_addresses(&self) -> BTreeMap<NodeId, String> {
-        let metrics = server_metrics(&self.raft);
-        let members = metrics.membership_config.membership();
-        let others = members.nodes().filter(|(id, _)| **id != self.node);
-        others.map(|(id, info)| (*id, info.raft_addr.clone())).collect()
-    }
-
     /// Fetches the digests of peers that still need comparing at index `from`, which defaults to the latest checkpoint.
     async fn poll_peers(&self, from: Option<u64>) -> PollResult {
         let mut result = PollResult::COMPLETE;
         let Some(newest) = self.checkpoints.newest() else { return result };
         let min_index = from.unwrap_or(newest.index);
-        let others = self.peer_addresses();
+        let others = other_members(&self.raft);
         self.checkpoints.retain_members(&others.keys().copied().collect());
         let requests: Vec<_> = others
             .into_iter()
@@ -310,7 +299,7 @@ impl DivergenceChecker {
         let compared = self.checkpoints.comparisons.lock();
         let mut states =
             vec![ComparedState { node: self.node, checkpoint: self.checkpoints.newest(), equal: true }];
-        states.extend(self.peer_addresses().into_keys().map(|node| {
+        states.extend(other_members(&self.raft).into_keys().map(|node| {
             let comparison = compared.get(&node).filter(|compared| compared.peer_checkpoint.index >= index);
             ComparedState {
                 node,

@@ -101,9 +101,7 @@ impl ElectionTimers {
         if terms.back().is_none_or(|(latest, _)| *latest < term) {
             terms.push_back((term, Instant::now()));
         }
-        if terms.len() > DOUBLINGS_MAX + 1 {
-            terms.pop_front();
-        }
+        terms.retain_back(DOUBLINGS_MAX + 1);
     }
 
     /// Returns the factor for the election timeout. Repeated elections mean that it is too short for this host.
@@ -215,7 +213,7 @@ pub(crate) struct ElectionDriver<V> {
 }
 
 impl<V: PreVoteTransport> ElectionDriver<V> {
-    pub(crate) async fn run(self) {
+    pub(crate) async fn run(self: Arc<Self>) {
         let is_sole_voter = self.is_sole_voter().await;
         let (mut full_timeout, mut extra) =
             if is_sole_voter { (false, Duration::ZERO) } else { (true, (self.jitter)()) };
@@ -293,48 +291,45 @@ impl<V: PreVoteTransport> ElectionDriver<V> {
     }
 }
 
-/// Silences a leader that has lost its quorum or whose disk hangs.
-///
-/// If requests reach the followers but responses are lost, heartbeats would stop the followers from electing a leader
-/// that can commit. The leader therefore goes quiet long enough for an election, then tries again.
-pub(crate) async fn pause_unfit_leader(
-    raft: Raft,
-    peers: Arc<Peers>,
-    timers: Arc<ElectionTimers>,
-    health: Arc<Health>,
-    timing: Timing,
-) {
-    let (tick, probe_window) =
-        (Duration::from_millis(timing.heartbeat_ms), Duration::from_millis(timing.election_min_ms));
-    let (mut logged, mut probe_until) = (false, Instant::now());
-    let (mut writing, mut unacknowledged) = (Duration::ZERO, Duration::ZERO);
-    while is_running(&raft) {
-        sleep(tick).await;
-        writing = health.disk().current_write_duration().min(writing + tick);
-        unacknowledged = if health.is_leader() {
-            health.time_since_quorum_ack().min(unacknowledged + tick)
-        } else {
-            Duration::ZERO
-        };
-        let is_stalled = health.is_leader() && writing >= health.stall_limit();
-        peers.set_paused(is_stalled);
-        if is_stalled || unacknowledged <= health.quorum_timeout() {
-            logged = false;
-        } else if Instant::now() > probe_until {
-            if !std::mem::replace(&mut logged, true) {
-                tracing::warn!(
-                    "the leader has lost its quorum; pausing heartbeats so that another node can lead"
-                );
+impl ElectionDriver<Peers> {
+    /// Silences a leader that has lost its quorum or whose disk hangs.
+    ///
+    /// If requests reach the followers but responses are lost, heartbeats would stop the followers from electing a leader
+    /// that can commit. The leader therefore goes quiet long enough for an election, then tries again.
+    pub(crate) async fn pause_unfit_leader(self: Arc<Self>) {
+        let Self { raft, peers, timers, health, timing, .. } = &*self;
+        let (tick, probe_window) =
+            (Duration::from_millis(timing.heartbeat_ms), Duration::from_millis(timing.election_min_ms));
+        let (mut logged, mut probe_until) = (false, Instant::now());
+        let (mut writing, mut unacknowledged) = (Duration::ZERO, Duration::ZERO);
+        while is_running(raft) {
+            sleep(tick).await;
+            writing = health.disk().current_write_duration().min(writing + tick);
+            unacknowledged = if health.is_leader() {
+                health.time_since_quorum_ack().min(unacknowledged + tick)
+            } else {
+                Duration::ZERO
+            };
+            let is_stalled = health.is_leader() && writing >= health.stall_limit();
+            peers.set_paused(is_stalled);
+            if is_stalled || unacknowledged <= health.quorum_timeout() {
+                logged = false;
+            } else if Instant::now() > probe_until {
+                if !std::mem::replace(&mut logged, true) {
+                    tracing::warn!(
+                        "the leader has lost its quorum; pausing heartbeats so that another node can lead"
+                    );
+                }
+                peers.set_paused(true);
+                sleep(
+                    health.followers_election_timeout() * timers.backoff()
+                        + probe_window
+                        + Duration::from_millis(JITTER_MS.end),
+                )
+                .await;
+                peers.set_paused(false);
+                probe_until = Instant::now() + probe_window;
             }
-            peers.set_paused(true);
-            sleep(
-                health.followers_election_timeout() * timers.backoff()
-                    + probe_window
-                    + Duration::from_millis(JITTER_MS.end),
-            )
-            .await;
-            peers.set_paused(false);
-            probe_until = Instant::now() + probe_window;
         }
     }
 }

@@ -76,14 +76,14 @@ pub enum ClusterError {
 }
 
 pub(crate) struct MembershipManager {
-    node: NodeId,
-    timing: Timing,
-    raft: Raft,
-    batcher: Batcher,
-    log: LogReader,
-    peers: Arc<Peers>,
+    pub(crate) node: NodeId,
+    pub(crate) timing: Timing,
+    pub(crate) raft: Raft,
+    pub(crate) batcher: Batcher,
+    pub(crate) log: LogReader,
+    pub(crate) peers: Arc<Peers>,
     /// Serializes membership changes.
-    change_lock: tokio::sync::Mutex<()>,
+    pub(crate) change_lock: tokio::sync::Mutex<()>,
 }
 
 fn check_addresses(members: &[(NodeId, &str)]) -> Result<(), ClusterError> {
@@ -97,17 +97,6 @@ fn check_addresses(members: &[(NodeId, &str)]) -> Result<(), ClusterError> {
 }
 
 impl MembershipManager {
-    pub(crate) fn new(
-        node: NodeId,
-        timing: Timing,
-        raft: Raft,
-        batcher: Batcher,
-        log: LogReader,
-        peers: Arc<Peers>,
-    ) -> Self {
-        Self { node, timing, raft, batcher, log, peers, change_lock: tokio::sync::Mutex::default() }
-    }
-
     /// Sets the initial membership. Call this once, on one node of a new cluster.
     pub(crate) async fn bootstrap(&self, members: BTreeMap<NodeId, Member>) -> Result<(), ClusterError> {
         if !members.contains_key(&self.node) {

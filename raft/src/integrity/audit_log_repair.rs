@@ -16,7 +16,7 @@ use crate::audit_log::{AuditLogError, ChainHash, ChainedRow, consecutive};
 use crate::consensus::context::NodeContext;
 use crate::format::type_config::NodeId;
 use crate::proto;
-use crate::replica::raft_handle::{server_metrics, wait_until};
+use crate::replica::raft_handle::{other_members, wait_until};
 
 /// Interval between checks for gaps.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -89,15 +89,9 @@ async fn first_missing(context: &NodeContext) -> Result<Option<RangeInclusive<u6
     missing.await
 }
 
-fn other_members(context: &NodeContext) -> Vec<(NodeId, String)> {
-    let metrics = server_metrics(&context.raft);
-    let others = metrics.membership_config.membership().nodes().filter(|(id, _)| **id != context.node);
-    others.map(|(id, member)| (*id, member.raft_addr.clone())).collect()
-}
-
 /// Tries each peer in turn. Returns true if any rows were fetched.
 async fn fetch_missing_rows(context: &NodeContext, missing: &RangeInclusive<u64>) -> bool {
-    for (peer, address) in other_members(context) {
+    for (peer, address) in other_members(&context.raft) {
         match fetch_from(context, peer, &address, missing).await {
             Ok(0) => {}
             Ok(rows) => {
@@ -142,7 +136,7 @@ pub(crate) async fn find_lost_rows(context: Arc<NodeContext>) -> Result<Option<L
     });
     // The first row that each member has from `first` on.
     let mut found = own.await?;
-    let members = other_members(&context);
+    let members = other_members(&context.raft);
     for (peer, address) in &members {
         let answer =
             async { next_rows(&mut request_rows(&context, *peer, address, &(first..=last)).await?).await };
@@ -158,7 +152,7 @@ pub(crate) async fn find_lost_rows(context: Arc<NodeContext>) -> Result<Option<L
     if found.iter().any(|row| row.number == next.number && row != next) {
         return Err(AuditLogError::ChainMismatch(next.number));
     }
-    let is_lost = next.number > first && members == other_members(&context);
+    let is_lost = next.number > first && members == other_members(&context.raft);
     Ok(is_lost.then(|| LostRows { first, next: next.clone() }))
 }
 

@@ -181,11 +181,8 @@ impl Clock {
         sync.set_leader(leader);
         sync.readings.retain(|earlier| earlier.is_consistent_with(&reading));
         sync.readings.push_back(reading);
-        if sync.readings.len() > MAX_READINGS {
-            sync.readings.pop_front();
-        }
-        let best = sync.readings.iter().min_by_key(|reading| reading.round_trip_ms);
-        if let Some(best) = best {
+        sync.readings.retain_back(MAX_READINGS);
+        if let Some(best) = sync.readings.iter().min_by_key(|reading| reading.round_trip_ms) {
             self.offset_ms.store(best.offset_ms, Ordering::Relaxed);
         }
         self.mark_synced();

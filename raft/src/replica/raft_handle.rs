@@ -1,5 +1,6 @@
 //! The handle to openraft. Reads and awaits its metrics without holding their locks.
 
+use std::collections::BTreeMap;
 use std::ops::Deref;
 
 use openraft::RaftMetrics;
@@ -7,7 +8,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::metrics::RaftServerMetrics;
 use tokio::sync::watch;
 
-use crate::format::type_config::{LogId, TypeConfig};
+use crate::format::type_config::{LogId, NodeId, TypeConfig};
 use crate::replica::state_machine::StateMachine;
 
 /// The role, vote, leader and membership.
@@ -78,6 +79,13 @@ impl Raft {
 /// Returns a copy of the current metrics. Holding the borrow would block the Raft core.
 pub(crate) fn server_metrics(raft: &Raft) -> ServerMetrics {
     raft.inner.server_metrics().borrow_watched().clone()
+}
+
+/// Returns the addresses of the other members.
+pub(crate) fn other_members(raft: &Raft) -> BTreeMap<NodeId, String> {
+    let metrics = server_metrics(raft);
+    let others = metrics.membership_config.nodes().filter(|(id, _)| **id != metrics.id);
+    others.map(|(id, member)| (*id, member.raft_addr.clone())).collect()
 }
 
 /// Waits until `condition` is true. Returns false if the sender was dropped, which means that Raft has stopped.

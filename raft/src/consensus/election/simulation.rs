@@ -122,7 +122,7 @@ impl Cluster {
             node,
             jitter: Box::new(move || network.random_delay(JITTER_MS)),
         };
-        self.tasks.entry(node).or_default().spawn(driver.run());
+        self.tasks.entry(node).or_default().spawn(Arc::new(driver).run());
     }
 
     async fn crash(&mut self, node: NodeId) {
