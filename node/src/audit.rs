@@ -236,9 +236,7 @@ impl AuditLogReader {
     pub async fn list(&self, query: Query) -> Result<(SearchResult, ListPermits), SearchError> {
         let capped_query = Query { take: query.take.min(LARGE_RESULT_ROWS), ..query.clone() };
         let found = self.search(capped_query).await?;
-        if query.take <= LARGE_RESULT_ROWS
-            || u64::try_from(found.row_numbers.len()).is_ok_and(|count| count < LARGE_RESULT_ROWS)
-        {
+        if query.take <= LARGE_RESULT_ROWS || (found.row_numbers.len() as u64) < LARGE_RESULT_ROWS {
             return Ok((found, ListPermits::default()));
         }
         drop(found);

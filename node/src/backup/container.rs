@@ -404,7 +404,7 @@ fn read_header(input: &mut impl Read, bytes: &mut [u8]) -> Result<(), ContainerE
 
 fn read_up_to(input: &mut impl Read, limit: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    input.take(u64::try_from(limit).unwrap_or(u64::MAX)).read_to_end(&mut bytes)?;
+    input.take(limit as u64).read_to_end(&mut bytes)?;
     Ok(bytes)
 }
 

@@ -109,7 +109,7 @@ fn read_limited(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>
     let mut content = Zeroizing::new(Vec::new());
     let mut bounded = file.take(limit.saturating_add(1));
     bounded.read_to_end(&mut content).map_err(io_error("read", path))?;
-    if u64::try_from(content.len()).unwrap_or(u64::MAX) > limit {
+    if content.len() as u64 > limit {
         return Err(FileError::TooLong { path: path.to_owned(), limit });
     }
     Ok(content)

@@ -141,7 +141,7 @@ impl WrappedKeys {
         wrapped
             .content
             .extend(cipher(&data_key).encrypt(&nonce.into(), payload).map_err(|_| WrapError::TooManyKeys)?);
-        if u64::try_from(wrapped.text().len()).unwrap_or(u64::MAX) > FILE_BYTES_MAX {
+        if wrapped.text().len() as u64 > FILE_BYTES_MAX {
             return Err(WrapError::TooManyKeys);
         }
         wrapped.open(Some(wrap))?;

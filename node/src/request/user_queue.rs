@@ -46,9 +46,7 @@ impl UserQueues {
     }
 
     fn shard(&self, hash: u64) -> Option<&Shard> {
-        let buckets = u64::try_from(SHARDS).unwrap_or(1);
-        let position = hash % buckets;
-        self.shards.get(usize::try_from(position).unwrap_or(0))
+        self.shards.get(usize::try_from(hash % SHARDS as u64).ok()?)
     }
 
     #[cfg(test)]

@@ -99,10 +99,9 @@ impl RowStore {
             self.tail = AuditLogHead { number: *number, hash: *hash };
         }
         // Fast path: the new rows extend a contiguous tail, so no scan for gaps is needed.
-        let count = u64::try_from(hashes.len()).unwrap_or(u64::MAX);
         let is_contiguous = complete == before.number
             && Some(first_new) == before.number.checked_add(1)
-            && before.number.saturating_add(count) == self.tail.number;
+            && before.number.saturating_add(hashes.len() as u64) == self.tail.number;
         if !is_contiguous {
             return self.scan_after(complete);
         }

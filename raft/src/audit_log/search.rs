@@ -152,7 +152,7 @@ impl RowReader {
             let (first, offsets) = self
                 .index
                 .with_segment(segment, self, |segment| (segment.first, select(segment, query, &numbers)))?;
-            total += u64::try_from(offsets.len()).unwrap_or(u64::MAX);
+            total += offsets.len() as u64;
             found.push((first, offsets));
         }
         let all = found
@@ -175,8 +175,7 @@ impl RowReader {
         for segment in segments {
             let (count, mut rows) = self.index.with_segment(segment, self, |segment| {
                 let offsets = select(segment, query, numbers);
-                let count = u64::try_from(offsets.len()).unwrap_or(u64::MAX);
-                (count, top_rows(segment, query, &offsets, limit))
+                (offsets.len() as u64, top_rows(segment, query, &offsets, limit))
             })?;
             total += count;
             best.append(&mut rows);

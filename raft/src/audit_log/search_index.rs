@@ -94,7 +94,7 @@ impl Segment {
     }
 
     fn next_row(&self) -> u64 {
-        self.first.saturating_add(u64::try_from(self.times.len()).unwrap_or(u64::MAX))
+        self.first.saturating_add(self.times.len() as u64)
     }
 
     fn bytes(&self) -> usize {

@@ -128,7 +128,7 @@ pub fn header(
         node,
         taken_at: now,
         revision: counters.revision,
-        records: u64::try_from(state.len()).unwrap_or(u64::MAX),
+        records: state.len() as u64,
         created: counters.created,
         sessions: counters.sessions,
         last_audit_row: state.audit_head().number,

@@ -263,7 +263,7 @@ impl Worker {
                 return;
             }
         };
-        self.counters.bytes.fetch_add(u64::try_from(payload.0.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
+        self.counters.bytes.fetch_add(payload.0.len() as u64, Ordering::Relaxed);
         let reply = timeout(BATCH_TIMEOUT, write(&self.raft, payload)).await.ok().flatten();
         self.counters.latency.add(started.elapsed());
         respond_all(responders, reply, &self.counters);
@@ -289,9 +289,7 @@ async fn write(raft: &Raft, payload: Payload) -> Option<BatchReply> {
 fn respond_all(responders: Vec<Responder>, reply: Option<BatchReply>, counters: &BatchCounters) {
     let replies = reply.map(|reply| reply.0).filter(|replies| replies.len() == responders.len());
     let Some(replies) = replies else {
-        counters
-            .unknown_outcomes
-            .fetch_add(u64::try_from(responders.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
+        counters.unknown_outcomes.fetch_add(responders.len() as u64, Ordering::Relaxed);
         for responder in responders {
             responder.send(BatchOutcome::Unknown);
         }
