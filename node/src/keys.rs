@@ -162,14 +162,6 @@ impl ClusterKeys {
         self.active
     }
 
-    /// Reads a plain key file, which must be accessible only to its owner.
-    ///
-    /// # Errors
-    /// The error never includes the file's content.
-    pub fn load(path: &Path) -> Result<Self, KeyFileError> {
-        StoredKeys::read(path)?.open(None)
-    }
-
     /// Parses a key file. The error includes the line number.
     pub(crate) fn parse(text: &str) -> Result<Self, (usize, KeyLineProblem)> {
         let mut lines = significant_lines(text);
@@ -213,11 +205,6 @@ impl ClusterKeys {
     /// Writes a new plain key file; see [`StoredKeys::create`].
     pub fn create(&self, path: &Path) -> Result<(), KeyFileError> {
         StoredKeys::Plain(self.clone()).create(path)
-    }
-
-    /// Replaces a key file with a plain one; see [`StoredKeys::replace`].
-    pub fn replace(&self, path: &Path) -> Result<(), KeyFileError> {
-        StoredKeys::Plain(self.clone()).replace(path)
     }
 
     #[must_use]
@@ -300,6 +287,10 @@ mod tests {
 
     use super::*;
 
+    fn load(path: &Path) -> Result<ClusterKeys, KeyFileError> {
+        StoredKeys::read(path)?.open(None)
+    }
+
     const KEY_1_HEX: &str = "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f";
     const SECOND_KEY_HEX: &str = "FFEEDDCCBBAA99887766554433221100ffeeddccbbaa99887766554433221100";
 
@@ -319,7 +310,7 @@ mod tests {
         assert_eq!(keys.add().unwrap(), KeyId(2));
         keys.create(&path).unwrap();
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
-        let loaded = ClusterKeys::load(&path).unwrap();
+        let loaded = load(&path).unwrap();
         assert_eq!(loaded.active(), KeyId(1), "a new key must not be active before rotation");
         for id in [KeyId(1), KeyId(2)] {
             assert_eq!(loaded.keyring().check_value(id), keys.keyring().check_value(id));
@@ -359,7 +350,7 @@ mod tests {
         let text =
             format!("# note\n\ntessera-cluster-key 1\nactive 2\nkey 1 {KEY_1_HEX}\nkey 2 {SECOND_KEY_HEX}\n");
         let (_dir, path) = write(&text, 0o400);
-        let keys = ClusterKeys::load(&path).unwrap();
+        let keys = load(&path).unwrap();
         let expected: [u8; 32] = std::array::from_fn(|index| u8::try_from(index).unwrap());
         let same = Keyring::new(KeyId(1), &expected);
         assert_eq!(keys.keyring().check_value(KeyId(1)), same.check_value(KeyId(1)));
@@ -370,7 +361,7 @@ mod tests {
     fn key_file_with_loose_permissions_is_rejected() {
         for mode in [0o620, 0o604, 0o660, 0o644] {
             let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 1\nkey 1 {KEY_1_HEX}\n"), mode);
-            let error = ClusterKeys::load(&path).unwrap_err();
+            let error = load(&path).unwrap_err();
             assert!(error.to_string().contains("chmod 600"), "{mode:o}: {error}");
         }
     }
@@ -408,13 +399,13 @@ mod tests {
         ];
         for (text, expected_line, expected) in cases {
             let (_dir, path) = write(&text, 0o600);
-            let error = ClusterKeys::load(&path).unwrap_err();
+            let error = load(&path).unwrap_err();
             assert!(!format!("{error} {error:?}").contains("000102"), "{error:?}");
             let KeyFileError::InvalidLine { line, problem, .. } = error else { panic!("{error}") };
             assert_eq!((line, problem), (expected_line, expected));
         }
         let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 3\nkey 1 {KEY_1_HEX}\n"), 0o600);
-        assert!(matches!(ClusterKeys::load(&path), Err(KeyFileError::NoActiveKey { .. })));
-        assert!(is_missing(&ClusterKeys::load(Path::new("/nonexistent/cluster.key")).unwrap_err()));
+        assert!(matches!(load(&path), Err(KeyFileError::NoActiveKey { .. })));
+        assert!(is_missing(&load(Path::new("/nonexistent/cluster.key")).unwrap_err()));
     }
 }

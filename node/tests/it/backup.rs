@@ -14,7 +14,7 @@ use tessera_node::backup::{
     BackupError, BackupKey, BackupSecret, RestoreOptions, RestoreReport, encrypt_stream, inspect, restore,
 };
 use tessera_node::config::testing::single_node_config;
-use tessera_node::keys::ClusterKeys;
+use tessera_node::keys::StoredKeys;
 use tessera_node::{Node, NodeConfig};
 
 use crate::start::start_and_wait;
@@ -183,10 +183,10 @@ fn nothing_is_written_if_keys_do_not_match() {
     );
     assert!(!config.node.data_dir.exists());
     // Create a key file that has a newer key but not the one the backup needs.
-    let mut keys = ClusterKeys::load(&config.cluster.key_file).unwrap();
+    let mut keys = StoredKeys::read(&config.cluster.key_file).unwrap().open(None).unwrap();
     keys.add().unwrap();
     keys.remove(KeyId(1)).unwrap();
-    keys.replace(&config.cluster.key_file).unwrap();
+    StoredKeys::Plain(keys).replace(&config.cluster.key_file).unwrap();
     let error = restore_golden(&LEVEL_1, &config, dir.path()).unwrap_err();
     assert!(matches!(&error, BackupError::WrongKeys(text) if text.contains("is missing key 1")), "{error}");
     assert!(!config.node.data_dir.exists());

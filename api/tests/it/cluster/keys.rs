@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use serde_json::json;
-use tessera_node::keys::ClusterKeys;
+use tessera_node::keys::StoredKeys;
 
 use crate::server::{OTPS, Server, wait_until};
 
@@ -33,9 +33,9 @@ async fn rotation_requires_nodes_to_hold_the_key() {
     assert_eq!(admin.post("/cluster/keys/rotate", "key=two").await.error().0, -311);
 
     let path = server.dir.path().join("cluster.key");
-    let mut keys = ClusterKeys::load(&path).unwrap();
+    let mut keys = StoredKeys::read(&path).unwrap().open(None).unwrap();
     keys.add().unwrap();
-    keys.replace(&path).unwrap();
+    StoredKeys::Plain(keys).replace(&path).unwrap();
     wait_until(
         async || admin.get("/cluster/keys").await.value()["nodes"][0]["keys"] == json!([1, 2]),
         "the new key was not noticed",

@@ -1,7 +1,7 @@
 //! Registration, discovery and signing keys.
 
 use serde_json::{Value, json};
-use tessera_node::keys::ClusterKeys;
+use tessera_node::keys::StoredKeys;
 
 use super::browser::ISSUER;
 use super::client::{Client, is_signed};
@@ -93,9 +93,9 @@ async fn the_endpoints_answer_only_while_an_application_exists() {
 
 async fn rotate_cluster_key(site: &Site<'_>) {
     let path = site.node().dir.path().join("cluster.key");
-    let mut keys = ClusterKeys::load(&path).unwrap();
+    let mut keys = StoredKeys::read(&path).unwrap().open(None).unwrap();
     keys.add().unwrap();
-    keys.replace(&path).unwrap();
+    StoredKeys::Plain(keys).replace(&path).unwrap();
     let status = async || site.admin.get("/cluster/keys").await.value();
     wait_until(async || status().await["nodes"][0]["keys"] == json!([1, 2]), "the key was not noticed").await;
     site.configure("/cluster/keys/rotate", "").await;
