@@ -4,7 +4,6 @@
 mod callers;
 mod conversions;
 
-use std::error::Error;
 use std::time::Duration;
 
 use tessera_core::record::{FORMAT_LEVEL, PREVIOUS_LEVEL};
@@ -15,6 +14,7 @@ use tessera_core::upgrade::{AFTER_RISE, BEFORE_SERVING, connections, has_been_co
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
+use crate::jobs::leader_loop::JobError;
 use crate::node::Node;
 
 /// Requests wait for the conversions, so they start without a noticeable delay.
@@ -22,8 +22,6 @@ const PENDING_INTERVAL: Duration = Duration::from_millis(100);
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Spares a database that is down for long, once nothing waits.
 const RETRY_DELAY: Duration = Duration::from_secs(30);
-
-type Failure = Box<dyn Error + Send + Sync>;
 
 /// Ends when the cluster is at this node's level and all conversions are done.
 pub(crate) async fn run(node: Node) {
@@ -73,7 +71,7 @@ pub(crate) async fn run_deferred(node: Node) {
     }
 }
 
-async fn convert_before_serving(node: &Node, level: u32) -> Result<(), Failure> {
+async fn convert_before_serving(node: &Node, level: u32) -> Result<(), JobError> {
     let status = node.store().status();
     if level >= PREVIOUS_LEVEL && node.is_leader() {
         return conversions::run(node, &BEFORE_SERVING).await;
@@ -101,7 +99,7 @@ async fn convert_before_serving(node: &Node, level: u32) -> Result<(), Failure> 
 }
 
 /// A cluster that is below the previous level here has yet to be bootstrapped, which sets its level.
-async fn rise(node: &Node, level: u32) -> Result<(), Failure> {
+async fn rise(node: &Node, level: u32) -> Result<(), JobError> {
     if level < PREVIOUS_LEVEL || !has_been_converted(&*node.store().view()) {
         return Ok(());
     }
@@ -111,7 +109,7 @@ async fn rise(node: &Node, level: u32) -> Result<(), Failure> {
     raise_level(node, level, supported.unwrap_or(level)).await
 }
 
-async fn raise_level(node: &Node, from: u32, to: u32) -> Result<(), Failure> {
+async fn raise_level(node: &Node, from: u32, to: u32) -> Result<(), JobError> {
     if from < to {
         node.run_internal("format-level", RaiseLevel(to)).await??;
         tracing::info!(level = to, "raised the format level");

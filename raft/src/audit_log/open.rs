@@ -189,8 +189,7 @@ fn recover_compaction(dir: &Path) -> Result<(), AuditLogError> {
             return rename(&old, dir).and_then(|()| remove(&new));
         }
     }
-    discard(&old, &new)?;
-    remove(&new)
+    discard(&old, &new)
 }
 
 /// Deletes the old database. Renames it first, so that the `.old` path never holds a partially deleted database.

@@ -17,7 +17,7 @@ use thiserror::Error;
 
 use crate::audit_log::{AuditLog, AuditLogError, ChainedRow};
 use crate::format::ids::parse_cluster_id;
-use crate::format::type_config::{ClusterId, LogId, Member, Membership, StoredMembership, membership};
+use crate::format::type_config::{ClusterId, LogId, Member, StoredMembership, membership};
 use crate::recovery::backup_archive::{ArchiveError, ArchiveHeader, ArchiveReader};
 use crate::snapshot::{SnapshotDir, SnapshotError, state_snapshot};
 use crate::state::State;
@@ -129,14 +129,10 @@ impl RestoreTarget {
         create_log(WalConfig::new(&self.data_dir, cluster, self.node_id))?;
         let snapshots = SnapshotDir::open(&self.data_dir.join("snapshots"), cluster)?;
         let first = LogId::from(FIRST_ENTRY);
-        let membership = StoredMembership::new(Some(first), self.membership());
-        state_snapshot::store(&snapshots, state, Some(first), &membership)?;
-        Ok(())
-    }
-
-    fn membership(&self) -> Membership {
         let nodes = BTreeMap::from([(self.node_id, self.advertised_member.clone())]);
-        membership(vec![BTreeSet::from([self.node_id])], nodes)
+        let members = membership(vec![BTreeSet::from([self.node_id])], nodes);
+        state_snapshot::store(&snapshots, state, Some(first), &StoredMembership::new(Some(first), members))?;
+        Ok(())
     }
 }
 
