@@ -5,7 +5,7 @@ use tessera_core::settings::parse_duration;
 
 use super::prompt;
 use super::timestamp::{self, Timestamp, format_seconds, format_to_the_minute};
-use super::token::batch_runner::{format_count, with_retries};
+use super::token::batch_runner::{MAX_ATTEMPTS, format_count, with_retries};
 use crate::command::prelude::*;
 use crate::exit::UsageError;
 
@@ -159,7 +159,7 @@ impl Restore {
         let mut warnings = Vec::new();
         let result = loop {
             let request = RestoreTokens { filter: filter.clone(), after: after.clone(), dry_run };
-            let batch = match with_retries(|_| client.run(&request)).await {
+            let batch = match with_retries(MAX_ATTEMPTS, async |_| client.run(&request).await).await {
                 Ok(batch) => batch,
                 Err(problem) => break Err(problem),
             };

@@ -1,8 +1,6 @@
 //! `tessera cluster remove`, `leave` and `transfer-leadership`.
 
-use std::fmt::Display;
-
-use tessera_client::{ClusterStatus, LeaveCluster, RemoveNode};
+use tessera_client::{ClusterStatus, LeaveCluster, Operation, RemoveNode};
 use tokio::time::{Instant, sleep};
 
 use super::progress::{self, Poll, quorum_summary};
@@ -50,12 +48,13 @@ pub(crate) struct TransferLeadership {
 }
 
 /// Sends an idempotent request, retrying while there is no leader to accept it.
-pub(super) async fn retry_until_leader<T>(
-    request: impl AsyncFn() -> Result<T, ClientError>,
-) -> Result<T, ClientError> {
+pub(super) async fn retry_until_leader<O: Operation>(
+    client: &Client,
+    request: &O,
+) -> Result<O::Reply, ClientError> {
     let deadline = Instant::now() + NO_LEADER_TIMEOUT;
     loop {
-        match request().await {
+        match client.run(request).await {
             Err(
                 ClientError::Status { code: 503 } | ClientError::Broken { .. } | ClientError::Connect { .. },
             ) if Instant::now() < deadline => sleep(RETRY_DELAY).await,
@@ -67,7 +66,7 @@ pub(super) async fn retry_until_leader<T>(
 impl Remove {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         self.confirmation.confirm(&removal_prompt(self.node))?;
-        retry_until_leader(async || client.run(&RemoveNode { node: self.node }).await).await?;
+        retry_until_leader(client, &RemoveNode { node: self.node }).await?;
         let final_status = wait_for_removal(client, self.node, Duration::from_secs(self.wait)).await?;
         backup_reminder::remind(client, self.node).await;
         report(format, self.node, &final_status)
@@ -100,8 +99,7 @@ impl Leave {
         let others = before.nodes.iter().filter(|node| node.id != own_id && node.reachable);
         let others: Vec<String> =
             others.map(|node| node.api_url.clone()).filter(|url| !url.is_empty()).collect();
-        let node =
-            retry_until_leader(async || client.run(&LeaveCluster { on_stop: false }).await).await?.node;
+        let node = retry_until_leader(client, &LeaveCluster { on_stop: false }).await?.node;
         let others = connection.with_session(&others, admin.client.session())?;
         let final_status = wait_for_removal(&others, node, Duration::from_secs(self.wait)).await?;
         backup_reminder::remind(&others, node).await;
@@ -112,7 +110,7 @@ impl Leave {
 
 /// Returns the confirmation prompt. It stresses that removal is permanent, since `leave` is reversible in
 /// other systems.
-fn removal_prompt(node: impl Display) -> String {
+fn removal_prompt(node: u64) -> String {
     format!("Permanently remove node {node}? For maintenance, just stop it.")
 }
 
@@ -149,11 +147,8 @@ impl TransferLeadership {
             None => best_successor(&client.cluster_status().await?)?,
         };
         output::note(&format!("transferring leadership to node {target}"));
-        let milliseconds = retry_until_leader(async || {
-            client.run(&tessera_client::TransferLeadership { node: target }).await
-        })
-        .await?
-        .milliseconds;
+        let request = tessera_client::TransferLeadership { node: target };
+        let milliseconds = retry_until_leader(client, &request).await?.milliseconds;
         let text = format!("node {target} became leader after {milliseconds} ms");
         let value = json!({ "leader": target, "milliseconds": milliseconds });
         output::result(format, &text, &value)

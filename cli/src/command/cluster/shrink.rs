@@ -71,15 +71,13 @@ impl Shrink {
             {
                 // Ask the node itself to leave, so that it drains its clients first.
                 let node_client = connection.with_session(&[node.api_url], session)?;
+                retry_until_leader(&node_client, &LeaveCluster { on_stop: self.on_stop }).await?;
                 if self.on_stop {
-                    retry_until_leader(async || node_client.run(&LeaveCluster { on_stop: true }).await)
-                        .await?;
                     deferred.push(id);
                     continue;
                 }
-                retry_until_leader(async || node_client.run(&LeaveCluster { on_stop: false }).await).await?;
             } else {
-                retry_until_leader(async || admin.client.run(&RemoveNode { node: id }).await).await?;
+                retry_until_leader(&admin.client, &RemoveNode { node: id }).await?;
             }
             status = wait_for_removal(&admin.client, id, Duration::from_secs(self.wait)).await?;
             removed.push(id);

@@ -11,7 +11,7 @@ use tessera_migrate::report::{Direction, Kind, Logins};
 
 use super::earlier_runs::{EarlierRuns, Removed};
 use crate::command::prelude::*;
-use crate::exit::is_transient;
+use crate::command::token::batch_runner::with_retries;
 
 /// Each batch is one transaction. Small batches keep the delay for concurrent logins short.
 const BATCH_LEN: usize = 200;
@@ -29,14 +29,7 @@ pub(super) async fn send_all<T>(
             "{label} {}",
             output::progress_bar(results.len().try_into()?, tokens.len().try_into()?)
         ));
-        let mut reply = send(batch).await;
-        for _ in 1..ATTEMPTS_MAX {
-            if !reply.as_ref().is_err_and(is_transient) {
-                break;
-            }
-            tokio::time::sleep(Duration::from_secs(1)).await;
-            reply = send(batch).await;
-        }
+        let reply = with_retries(ATTEMPTS_MAX, async |_| send(batch).await).await;
         output::print_progress("");
         results.extend(reply?);
     }

@@ -44,16 +44,11 @@ impl Assign {
         let user = |login: &str| UserRef { realm: self.realm.clone(), ..UserRef::new(login) };
         if let Some(path) = &self.file {
             let rows = read(path, &self.table)?;
-            let total = rows.len();
-            let assign_row = |row: Assignment| {
-                let (client, user) = (client.clone(), user(&row.login));
-                async move {
-                    let pin = row.pin.as_ref().map(SecretText::expose);
-                    batch_runner::with_retries(|_| client.assign_token(&row.serial, &user, pin)).await
-                }
+            let assign = async |row: &Assignment, _: u32| {
+                let pin = row.pin.as_ref().map(SecretText::expose);
+                client.assign_token(&row.serial, &user(&row.login), pin).await
             };
-            let failed = batch_runner::run_all(rows, |row| row.serial.clone(), assign_row).await;
-            return batch_runner::report(format, "assigned", total, &failed);
+            return batch_runner::run_all(format, "assigned", &rows, |row| row.serial.as_str(), assign).await;
         }
         let (serial, to) =
             (self.serial.as_deref().unwrap_or_default(), self.to.as_deref().unwrap_or_default());

@@ -1,27 +1,27 @@
 //! Runs one request per token, a few at a time. A leader change only causes a delay, and completed changes
 //! persist if the command is interrupted.
 
-use tokio::task::JoinSet;
+use futures::{StreamExt as _, stream};
 
 use crate::command::prelude::*;
 use crate::exit::is_transient;
 
 const MAX_CONCURRENT_REQUESTS: usize = 8;
 /// Maximum number of attempts per request while the cluster is unreachable.
-const MAX_ATTEMPTS: u32 = 6;
+pub(crate) const MAX_ATTEMPTS: u32 = 6;
 /// Maximum number of serials listed in a prompt or failure report.
 pub(super) const LISTED_ITEMS_MAX: usize = 10;
 
 /// Sends an idempotent request, retrying while the cluster is unreachable. `request` receives the attempt
 /// number.
-pub(crate) async fn with_retries<T, F>(mut request: impl FnMut(u32) -> F) -> Result<T, ClientError>
-where
-    F: Future<Output = Result<T, ClientError>>,
-{
+pub(crate) async fn with_retries<T>(
+    max_attempts: u32,
+    request: impl AsyncFn(u32) -> Result<T, ClientError>,
+) -> Result<T, ClientError> {
     let mut attempt = 1;
     loop {
         match request(attempt).await {
-            Err(problem) if attempt < MAX_ATTEMPTS && is_transient(&problem) => {
+            Err(problem) if attempt < max_attempts && is_transient(&problem) => {
                 attempt += 1;
                 tokio::time::sleep(Duration::from_secs(1)).await;
             }
@@ -30,47 +30,38 @@ where
     }
 }
 
-/// The serial and error message of each token that was not changed.
-pub(super) type Failures = Vec<(String, String)>;
-
-/// Runs `work` for each item and collects the failures. Shows a progress bar on a terminal.
-pub(super) async fn run_all<T, F>(
-    items: Vec<T>,
-    serial: impl Fn(&T) -> String,
-    work: impl Fn(T) -> F,
-) -> Failures
-where
-    F: Future<Output = Result<(), ClientError>> + Send + 'static,
-{
-    let total = u64::try_from(items.len()).unwrap_or(u64::MAX);
-    let mut waiting = items.into_iter();
-    let mut running = JoinSet::new();
-    let mut failed = Failures::new();
-    let mut done = 0;
-    loop {
-        while running.len() < MAX_CONCURRENT_REQUESTS
-            && let Some(item) = waiting.next()
-        {
-            let (serial, work) = (serial(&item), work(item));
-            running.spawn(async move { (serial, work.await) });
-        }
-        let Some(finished) = running.join_next().await else { break };
+/// Runs `change` for each item, with retries and a progress bar, and then calls [`report`].
+pub(super) async fn run_all<T>(
+    format: Format,
+    verb: &str,
+    items: &[T],
+    serial: fn(&T) -> &str,
+    change: impl AsyncFn(&T, u32) -> Result<(), ClientError>,
+) -> anyhow::Result<()> {
+    let change = &change;
+    let requests = stream::iter(items).map(|item| async move {
+        let result = with_retries(MAX_ATTEMPTS, async |attempt| change(item, attempt).await).await;
+        result.map_err(|problem| (serial(item), problem.to_string()))
+    });
+    let mut results = requests.buffer_unordered(MAX_CONCURRENT_REQUESTS);
+    let (mut done, mut failed) = (0, Vec::new());
+    while let Some(result) = results.next().await {
         done += 1;
-        match finished {
-            Ok((_, Ok(()))) => {}
-            Ok((serial, Err(problem))) => failed.push((serial, problem.to_string())),
-            Err(problem) => failed.push((String::new(), problem.to_string())),
-        }
-        output::print_progress(&output::progress_bar(done, total));
+        failed.extend(result.err());
+        output::print_progress(&output::progress_bar(done, items.len().try_into()?));
     }
     output::end_progress();
     failed.sort();
-    failed
+    report(format, verb, items.len() - failed.len(), &failed)
 }
 
-/// Prints how many tokens were changed and which ones failed. Returns an error if any failed.
-pub(super) fn report(format: Format, done: &str, total: usize, failed: &Failures) -> anyhow::Result<()> {
-    let changed = total.saturating_sub(failed.len());
+/// Prints how many tokens were changed, and the serial and error of those that failed. Returns an error if any failed.
+pub(super) fn report(
+    format: Format,
+    done: &str,
+    changed: usize,
+    failed: &[(&str, String)],
+) -> anyhow::Result<()> {
     if format == Format::Json {
         let rows: Vec<Value> =
             failed.iter().map(|(serial, reason)| json!({ "serial": serial, "reason": reason })).collect();

@@ -52,21 +52,12 @@ const fn past_participle(change: TokenAction) -> &'static str {
     }
 }
 
-/// Changes one token, retrying while the cluster is unreachable. All changes are idempotent, except that
-/// a retried removal finds the token gone if the first response was lost.
-async fn apply_with_retries(client: &Client, change: TokenAction, serial: &str) -> Result<(), ClientError> {
-    let selection = &TokenSelector::serial(serial);
-    batch_runner::with_retries(|attempt| async move {
-        match client.change_tokens(change, selection).await {
-            Err(ClientError::Api { code: UNKNOWN_SERIAL, .. })
-                if change == TokenAction::Remove && attempt > 1 =>
-            {
-                Ok(())
-            }
-            result => result.map(drop),
-        }
-    })
-    .await
+/// All changes are idempotent, except that a retried removal finds the token gone if the first response was lost.
+fn accept_if_gone(result: Result<(), ClientError>, is_retried_removal: bool) -> Result<(), ClientError> {
+    match result {
+        Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if is_retried_removal => Ok(()),
+        result => result,
+    }
 }
 
 /// The options that select the tokens to change.
@@ -165,7 +156,7 @@ impl Selection {
         format: Format,
         change: TokenAction,
     ) -> anyhow::Result<()> {
-        let serials = self.list(client, change).await?;
+        let (serials, verb) = (Vec::from_iter(self.list(client, change).await?), past_participle(change));
         let blocked_user = self.blocked_user(change);
         if serials.is_empty()
             && let Some(user) = &blocked_user
@@ -175,37 +166,31 @@ impl Selection {
             }
             end_sessions(client, user).await;
         }
-        anyhow::ensure!(!serials.is_empty(), "no tokens {}: none matched", past_participle(change));
+        anyhow::ensure!(!serials.is_empty(), "no tokens {verb}: none matched");
         if self.dry_run {
             output::print_results(format, &serials, &json!({ "dry_run": true, "tokens": serials }))?;
             if format == Format::Text {
-                output::note(&format!(
-                    "{} would be {}",
-                    format_count(serials.len()),
-                    past_participle(change)
-                ));
+                output::note(&format!("{} would be {verb}", format_count(serials.len())));
             }
             return Ok(());
         }
         if !self.yes {
-            confirm_change(&serials, change)?;
+            confirm_change(&serials, verb)?;
         }
         match &blocked_user {
             Some(user) if change == TokenAction::Unassign => end_sessions(client, user).await,
             Some(user) => {
                 let selection = TokenSelector::user(user.clone());
                 let changed = usize::try_from(client.change_tokens(change, &selection).await?.count)?;
-                return batch_runner::report(format, past_participle(change), changed, &Vec::new());
+                return batch_runner::report(format, verb, changed, &[]);
             }
             None => {}
         }
-        let total = serials.len();
-        let changed = |serial: String| {
-            let client = client.clone();
-            async move { apply_with_retries(&client, change, &serial).await }
+        let apply = async |serial: &String, attempt: u32| {
+            let result = client.change_tokens(change, &TokenSelector::serial(serial)).await;
+            accept_if_gone(result.map(drop), change == TokenAction::Remove && attempt > 1)
         };
-        let failed = batch_runner::run_all(serials.into_iter().collect(), String::clone, changed).await;
-        batch_runner::report(format, past_participle(change), total, &failed)
+        batch_runner::run_all(format, verb, &serials, String::as_str, apply).await
     }
 
     /// Returns the serials of the matching tokens.
@@ -315,13 +300,10 @@ async fn end_sessions(client: &Client, user: &UserRef) {
 }
 
 /// Prompts for confirmation. Without a terminal, returns an error that tells the user to pass `--yes`.
-fn confirm_change(serials: &BTreeSet<String>, change: TokenAction) -> anyhow::Result<()> {
+fn confirm_change(serials: &[String], verb: &str) -> anyhow::Result<()> {
     let number = format_count(serials.len());
     if !std::io::stdin().is_terminal() {
-        let text = format!(
-            "{number} would be {}; confirm with --yes, or list them with --dry-run",
-            past_participle(change)
-        );
+        let text = format!("{number} would be {verb}; confirm with --yes, or list them with --dry-run");
         return Err(usage(text));
     }
     let mut preview: Vec<&str> = serials.iter().take(LISTED_ITEMS_MAX).map(String::as_str).collect();
@@ -329,7 +311,7 @@ fn confirm_change(serials: &BTreeSet<String>, change: TokenAction) -> anyhow::Re
         preview.push("…");
     }
     output::note(&format!("{number}: {}", preview.join(" ")));
-    prompt::confirm(&format!("{number} will be {}. Continue?", past_participle(change)))
+    prompt::confirm(&format!("{number} will be {verb}. Continue?"))
 }
 
 #[derive(Args, Debug)]
@@ -343,27 +325,14 @@ pub(crate) struct Purge {
 
 impl Purge {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let serials = BTreeSet::from_iter(self.serials);
-        let total = serials.len();
-        self.confirmation.confirm(&format!("Purge {}? This cannot be undone.", format_count(total)))?;
-        let purge_one = |serial: String| {
-            let client = client.clone();
-            async move { purge(&client, &serial).await }
+        let serials = Vec::from_iter(BTreeSet::from_iter(self.serials));
+        self.confirmation
+            .confirm(&format!("Purge {}? This cannot be undone.", format_count(serials.len())))?;
+        let purge = async |serial: &String, attempt: u32| {
+            accept_if_gone(client.run(&PurgeToken { serial: serial.clone() }).await.map(drop), attempt > 1)
         };
-        let failed = batch_runner::run_all(Vec::from_iter(serials), String::clone, purge_one).await;
-        batch_runner::report(format, "purged", total, &failed)
+        batch_runner::run_all(format, "purged", &serials, String::as_str, purge).await
     }
-}
-
-async fn purge(client: &Client, serial: &str) -> Result<(), ClientError> {
-    batch_runner::with_retries(|attempt| async move {
-        match client.run(&PurgeToken { serial: serial.to_owned() }).await {
-            // The reply to an earlier attempt was lost.
-            Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if attempt > 1 => Ok(()),
-            result => result.map(drop),
-        }
-    })
-    .await
 }
 
 #[cfg(test)]
