@@ -1,6 +1,7 @@
 //! `tessera token init`: enroll a token of any type.
 
-use qrcode::{Color, EcLevel, QrCode};
+use qrcode::render::unicode::Dense1x2;
+use qrcode::{EcLevel, QrCode};
 use serde_json::Map;
 use tessera_client::{InitRequest, TokenSelector};
 use tessera_core::algo::otpauth::OtpParameters;
@@ -38,8 +39,6 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera token init --type fido2 --owner alice --pin 1234
   tessera token init --type push --owner alice --pin 1234
   tessera token init --type tan --owner alice --pin 1234";
-/// Width of the blank border around the QR code, in modules, as required by ISO/IEC 18004.
-const QUIET_ZONE: usize = 4;
 /// Forces black on white regardless of the terminal theme, because many scanners cannot read inverted QR codes.
 const BLACK_ON_WHITE: &str = "\u{1b}[30;107m";
 const RESET_COLORS: &str = "\u{1b}[0m";
@@ -281,34 +280,28 @@ impl Init {
         if request.genkey && parameters.is_some_and(|parameters| !parameters.is_default()) {
             output::note(&format!("warning: {APP_WARNING}"));
         }
-        match format {
-            Format::Json => {
-                let mut display = json!({ "serial": token.serial, "otpkey": seed, "enrollment_url": url });
-                if let Some(fields) = display.as_object_mut() {
-                    fields.extend(extra_fields);
-                }
-                output::json(&display)
+        if format == Format::Json {
+            let mut value = json!({ "serial": token.serial, "otpkey": seed, "enrollment_url": url });
+            for (name, field) in &extra_fields {
+                output::add_field(&mut value, name, field);
             }
-            Format::Text => {
-                output::line(&token.serial);
-                for text in seed.iter().chain(&url) {
-                    output::line(text);
-                }
-                for (name, value) in &extra_fields {
-                    output::line(&format!("{name}: {}", text(value)));
-                }
-                let url = url.or_else(|| display(&token.pairing_url));
-                let code = url
-                    .as_deref()
-                    .zip(output::terminal_width())
-                    .filter(|_| terminal::enable_escape_sequences(&std::io::stdout()))
-                    .and_then(|(url, width)| qr_lines(url, width));
-                for line in code.into_iter().flatten() {
-                    output::print_raw(format!("{line}\n").as_bytes());
-                }
-                Ok(())
-            }
+            return output::json(&value);
         }
+        output::line(&token.serial);
+        for text in seed.iter().chain(&url) {
+            output::line(text);
+        }
+        for (name, value) in &extra_fields {
+            output::line(&format!("{name}: {}", text(value)));
+        }
+        if let Some(url) = url.or_else(|| display(&token.pairing_url))
+            && let Some(width) = output::terminal_width()
+            && terminal::enable_escape_sequences(&std::io::stdout())
+            && let Some(code) = qr_code(&url, width)
+        {
+            output::print_raw(code.as_bytes());
+        }
+        Ok(())
     }
 }
 
@@ -345,26 +338,12 @@ fn text(value: &Value) -> String {
 }
 
 /// Renders the QR code with two rows of modules per line of text. Returns `None` if it is wider than `width`.
-fn qr_lines(text: &str, width: usize) -> Option<Vec<String>> {
+fn qr_code(text: &str, width: usize) -> Option<String> {
     // The lowest error correction level gives the smallest symbol, and is enough on a screen.
     let code = QrCode::with_error_correction_level(text, EcLevel::L).ok()?;
-    let (size, side) = (code.width(), code.width() + 2 * QUIET_ZONE);
-    let modules = code.to_colors();
-    let is_dark = |x: usize, y: usize| {
-        let module_index = |at: usize| at.checked_sub(QUIET_ZONE).filter(|at| *at < size);
-        let index = module_index(x).zip(module_index(y)).map(|(x, y)| y * size + x);
-        index.and_then(|index| modules.get(index)) == Some(&Color::Dark)
-    };
-    let line = |y: usize| {
-        let cells = (0..side).map(|x| match (is_dark(x, y), is_dark(x, y + 1)) {
-            (true, true) => '█',
-            (true, false) => '▀',
-            (false, true) => '▄',
-            (false, false) => ' ',
-        });
-        format!("{BLACK_ON_WHITE}{}{RESET_COLORS}", cells.collect::<String>())
-    };
-    (side <= width).then(|| (0..side).step_by(2).map(line).collect())
+    let image = code.render::<Dense1x2>().build();
+    let fits = image.lines().all(|line| line.chars().count() <= width);
+    fits.then(|| image.lines().flat_map(|line| [BLACK_ON_WHITE, line, RESET_COLORS, "\n"]).collect())
 }
 
 #[cfg(test)]
