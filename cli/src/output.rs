@@ -195,9 +195,36 @@ fn print_lines(lines: &[String]) {
     lines.iter().for_each(|text| line(text));
 }
 
+/// Prints `value` with `print_text`, or as JSON.
+pub(crate) fn show<T: Serialize>(
+    format: Format,
+    value: &T,
+    print_text: impl FnOnce(&T),
+) -> anyhow::Result<()> {
+    match format {
+        Format::Text => print_text(value),
+        Format::Json => json(value)?,
+    }
+    Ok(())
+}
+
 /// Prints `text`, or `value` in JSON mode.
 pub(crate) fn result(format: Format, text: &str, value: &impl Serialize) -> anyhow::Result<()> {
     print_results(format, [text], value)
+}
+
+/// Like [`result`], but a generated secret is alone on standard output, so that it can be redirected to a file.
+pub(crate) fn result_with_secret(
+    format: Format,
+    text: &str,
+    secret_name: &str,
+    secret: Option<&str>,
+    value: &Value,
+) -> anyhow::Result<()> {
+    if secret.is_some() && format == Format::Text {
+        note(&format!("{text}; {secret_name} is shown only once:"));
+    }
+    result(format, secret.unwrap_or(text), value)
 }
 
 /// Prints each of `texts` on its own line, or `value` in JSON mode.
@@ -206,11 +233,7 @@ pub(crate) fn print_results(
     texts: impl IntoIterator<Item = impl AsRef<str>>,
     value: &impl Serialize,
 ) -> anyhow::Result<()> {
-    match format {
-        Format::Text => texts.into_iter().for_each(|text| line(text.as_ref())),
-        Format::Json => json(value)?,
-    }
-    Ok(())
+    show(format, value, |_| texts.into_iter().for_each(|text| line(text.as_ref())))
 }
 
 /// Prints a table, or `value` in JSON mode.
@@ -220,11 +243,7 @@ pub(crate) fn list(
     header: &[&str],
     rows: impl IntoIterator<Item = Vec<String>>,
 ) -> anyhow::Result<()> {
-    match format {
-        Format::Text => table(header, rows),
-        Format::Json => json(value)?,
-    }
-    Ok(())
+    show(format, value, |_| table(header, rows))
 }
 
 /// Adds a field to a JSON object.

@@ -164,14 +164,8 @@ impl Key {
                 let (added, name) = (client.run(&request).await?, request.name);
                 let key = added.key.as_ref().map(Secret::expose);
                 let message = format!("key {} added to application {name}", added.id);
-                if key.is_some() && format == Format::Text {
-                    output::note(&format!("{message}; it is shown only once:"));
-                }
-                output::result(
-                    format,
-                    key.unwrap_or(&message),
-                    &json!({ "name": name, "id": added.id, "secret": key }),
-                )
+                let value = json!({ "name": name, "id": added.id, "secret": key });
+                output::result_with_secret(format, &message, "it", key, &value)
             }
             Self::Revoke { request, confirmation } => {
                 let RevokeApplicationKey { name, id } = &request;

@@ -189,7 +189,7 @@ async fn verify_nodes(admin: AdminClient, allowed_gaps: &[(u64, u64)], format: F
         .filter_map(|node| Some(format!("node {}: {}", node.node, node.problem.as_ref()?)))
         .collect();
     let report = Report { ok: findings.is_empty() && unreachable.is_empty(), nodes, findings };
-    print(&report, format)?;
+    output::show(format, &report, print)?;
     admin.finish()?;
     anyhow::ensure!(report.findings.is_empty(), "audit log verification failed");
     if !unreachable.is_empty() {
@@ -288,20 +288,9 @@ async fn hashes_match(
     Ok(client.history_hash(&one.url, row).await? == client.history_hash(&other.url, row).await?)
 }
 
-fn print(report: &Report, format: Format) -> anyhow::Result<()> {
-    match format {
-        Format::Json => output::json(report)?,
-        Format::Text => {
-            output::table(
-                &["ID", "ROWS", "FIRST", "LAST", "SIGNED", "HASH", "RESULT"],
-                report.nodes.iter().map(row),
-            );
-            for finding in &report.findings {
-                output::line(finding);
-            }
-        }
-    }
-    Ok(())
+fn print(report: &Report) {
+    output::table(&["ID", "ROWS", "FIRST", "LAST", "SIGNED", "HASH", "RESULT"], report.nodes.iter().map(row));
+    report.findings.iter().for_each(|finding| output::line(finding));
 }
 
 fn row(outcome: &NodeResult) -> Vec<String> {

@@ -21,10 +21,7 @@ impl Doctor {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
         let admin = connection.connect().await?;
         let report = admin.client.run(&RunDoctor).await?;
-        match connection.format() {
-            Format::Json => output::json(&report)?,
-            Format::Text => print_report(&report.findings),
-        }
+        output::show(connection.format(), &report, |report| print_report(&report.findings))?;
         admin.finish()?;
         anyhow::ensure!(report.ok, "serious problems found");
         Ok(())

@@ -32,7 +32,7 @@ pub(crate) enum Leavers {
 impl Leavers {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::Status => print_status(&client.run(&GetLeaversStatus).await?, format),
+            Self::Status => output::show(format, &client.run(&GetLeaversStatus).await?, print_status),
             Self::Plan => print_plan(client, format).await,
             Self::Run(request) => run_and_wait(client, format, &request).await,
         }
@@ -45,7 +45,7 @@ async fn run_and_wait(client: &Client, format: Format, request: &RunLeavers) -> 
         tokio::time::sleep(POLL_INTERVAL).await;
         let status = client.run(&GetLeaversStatus).await?;
         let Some(run) = status.last_run.as_ref().filter(|_| !status.pending) else { continue };
-        print_status(&status, format)?;
+        output::show(format, &status, print_status)?;
         let cause = if request.approve.is_some() { "differ from the approved plan" } else { "need approval" };
         anyhow::ensure!(!run.halted, "the changes {cause}; review them with `tessera leavers plan`");
         anyhow::ensure!(run.skipped_resolvers.is_empty(), "some resolvers could not be checked");
@@ -54,10 +54,7 @@ async fn run_and_wait(client: &Client, format: Format, request: &RunLeavers) -> 
     anyhow::bail!("the job has not finished yet; follow it with `tessera leavers status`")
 }
 
-fn print_status(status: &LeaversStatus, format: Format) -> anyhow::Result<()> {
-    if format == Format::Json {
-        return output::json(status);
-    }
+fn print_status(status: &LeaversStatus) {
     output::line(if status.enabled { "daily run: on" } else { "daily run: off (leavers.enabled)" });
     output::line(&match &status.recording_since {
         Some(since) => format!("login times: recorded since {}", format_seconds(since)),
@@ -75,7 +72,6 @@ fn print_status(status: &LeaversStatus, format: Format) -> anyhow::Result<()> {
         output::line(&format!("last run: {}, {result}", format_seconds(&run.finished)));
         print_skipped(&run.skipped_resolvers);
     }
-    Ok(())
 }
 
 async fn print_plan(client: &Client, format: Format) -> anyhow::Result<()> {

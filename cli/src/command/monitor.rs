@@ -60,11 +60,7 @@ impl Monitor {
         let query: Vec<(&str, &str)> = parameters.into_iter().filter(|(_, text)| !text.is_empty()).collect();
         let reply = client.call(Method::Get, &format!("/monitoring/{path}"), &query).await?;
         let value = reply.pointer("/result/value").cloned().unwrap_or_default();
-        match format {
-            Format::Json => output::json(&value)?,
-            Format::Text => print(&value),
-        }
-        Ok(())
+        output::show(format, &value, print)
     }
 }
 
@@ -77,19 +73,14 @@ async fn print_logins(client: &Client, format: Format, hours: u16) -> anyhow::Re
             .map(|entry| fields.iter().filter_map(|field| entry.get(field)).map(to_plain_text).collect())
             .collect()
     };
-    match format {
-        Format::Json => output::json(&stats)?,
-        Format::Text => {
-            output::table(
-                &["HOUR", "ACCEPTED", "REJECTED"],
-                rows("hours", &["start", "accepted", "rejected"]),
-            );
-            let reasons = rows("reasons", &["reason", "count"]);
-            if !reasons.is_empty() {
-                output::line("");
-                output::table(&["REASON", "COUNT"], reasons);
-            }
-        }
+    if format == Format::Json {
+        return output::json(&stats);
+    }
+    output::table(&["HOUR", "ACCEPTED", "REJECTED"], rows("hours", &["start", "accepted", "rejected"]));
+    let reasons = rows("reasons", &["reason", "count"]);
+    if !reasons.is_empty() {
+        output::line("");
+        output::table(&["REASON", "COUNT"], reasons);
     }
     Ok(())
 }

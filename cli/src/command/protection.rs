@@ -26,20 +26,13 @@ pub(crate) enum Protection {
 impl Protection {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
-            Self::List => {
-                let list = client.run(&ListBlockedSources).await?;
-                match format {
-                    Format::Json => output::json(&list)?,
-                    Format::Text => print(&list),
-                }
-            }
+            Self::List => output::show(format, &client.run(&ListBlockedSources).await?, print),
             Self::Unblock(request) => {
                 let source = &request.source;
                 ensure!(client.run(&request).await?, "{source} is not blocked");
-                output::result(format, &format!("unblocked {source}"), &json!({ "unblocked": source }))?;
+                output::result(format, &format!("unblocked {source}"), &json!({ "unblocked": source }))
             }
         }
-        Ok(())
     }
 }
 

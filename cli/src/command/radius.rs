@@ -105,10 +105,8 @@ impl ClientOptions {
                 .secret;
         let generated = generated.as_ref().map(Secret::expose);
         let message = format!("RADIUS client {name} {}", if is_new { "added" } else { "changed" });
-        if generated.is_some() && format == Format::Text {
-            output::note(&format!("{message}; its secret is shown only once:"));
-        }
-        output::result(format, generated.unwrap_or(&message), &json!({ "name": name, "secret": generated }))
+        let value = json!({ "name": name, "secret": generated });
+        output::result_with_secret(format, &message, "its secret", generated, &value)
     }
 }
 

@@ -111,10 +111,7 @@ impl Report {
                 (count, |count| output::line(&format!("{count} reports deleted")))
             }
         };
-        match connection.format() {
-            Format::Json => output::json(&value)?,
-            Format::Text => print(&value),
-        }
+        output::show(connection.format(), &value, print)?;
         admin.finish()
     }
 }

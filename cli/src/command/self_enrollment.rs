@@ -49,9 +49,8 @@ impl SelfEnrollment {
             .await?;
         }
         let status = client.run(&GetSelfEnrollment).await?;
-        if matches!(format, Format::Json) {
-            output::json(&status)?;
-            return Ok(());
+        if format == Format::Json {
+            return output::json(&status);
         }
         output::line(if status.enabled { "self-enrollment is on" } else { "self-enrollment is off" });
         if status.portal {

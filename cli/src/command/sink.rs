@@ -128,10 +128,8 @@ impl SinkOptions {
             what_changed::in_config(client, &[&format!("sinks.{name}")], client.run(&change)).await?.secret;
         let generated = generated.as_ref().map(Secret::expose);
         let message = format!("event sink {name} {}", if is_new { "added" } else { "changed" });
-        if generated.is_some() && format == Format::Text {
-            output::note(&format!("{message}; its signing secret is shown only once:"));
-        }
-        output::result(format, generated.unwrap_or(&message), &json!({ "name": name, "secret": generated }))
+        let value = json!({ "name": name, "secret": generated });
+        output::result_with_secret(format, &message, "its signing secret", generated, &value)
     }
 
     /// Returns the file's content, or an empty value if the setting is to be cleared.

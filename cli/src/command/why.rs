@@ -23,18 +23,16 @@ pub(crate) struct WhyArgs {
 impl WhyArgs {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let mut diagnosis = client.run(&self.request).await.inspect_err(super::audit::note_if_unavailable)?;
-        match format {
-            Format::Json => {
-                // Scripts get text in these fields, where the endpoint has null.
-                let locks = diagnosis.tokens.iter_mut().map(|token| &mut token.locked_until);
-                for field in locks.chain([&mut diagnosis.realm]) {
-                    field.get_or_insert_default();
-                }
-                output::json(&json!(diagnosis))?;
-            }
-            Format::Text => print(&diagnosis),
+        if format == Format::Text {
+            print(&diagnosis);
+            return Ok(());
         }
-        Ok(())
+        // Scripts get text in these fields, where the endpoint has null.
+        let locks = diagnosis.tokens.iter_mut().map(|token| &mut token.locked_until);
+        for field in locks.chain([&mut diagnosis.realm]) {
+            field.get_or_insert_default();
+        }
+        output::json(&json!(diagnosis))
     }
 }
 

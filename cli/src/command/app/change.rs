@@ -113,7 +113,6 @@ async fn preview(client: &Client, change: &SetApplication) -> anyhow::Result<Sav
     Ok(draft)
 }
 
-/// A generated secret is alone on standard output, so that it can be redirected to a file.
 fn print_saved(format: Format, saved: &SavedApplication) -> anyhow::Result<()> {
     let SavedApplication { application, created, secret, warnings, .. } = saved;
     warnings.iter().for_each(|warning| output::server_warning(warning));
@@ -123,13 +122,10 @@ fn print_saved(format: Format, saved: &SavedApplication) -> anyhow::Result<()> {
         for (label, value) in oidc_fields(application) {
             output::note(&format!("  {label:16}{value}"));
         }
-        if secret.is_some() {
-            let noun =
-                if application.keys.is_empty() || application.oidc.is_some() { "secret" } else { "key" };
-            output::note(&format!("{message}; its {noun} is shown only once:"));
-        }
     }
-    output::result(format, secret.as_ref().map_or(message.as_str(), Secret::expose), &to_json(saved))
+    let name =
+        if application.keys.is_empty() || application.oidc.is_some() { "its secret" } else { "its key" };
+    output::result_with_secret(format, &message, name, secret.as_ref().map(Secret::expose), &to_json(saved))
 }
 
 fn to_json(saved: &SavedApplication) -> Value {

@@ -97,7 +97,7 @@ fn plain_options(application: &Application) -> Vec<(String, String)> {
     let is_plain = |name: &str| !DESCRIBED.split(' ').any(|described| described == name);
     all.into_iter()
         .filter(|(name, value)| is_plain(name) && !value.is_null() && *value != false)
-        .map(|(name, value)| (name, value.as_str().map_or_else(|| value.to_string(), str::to_owned)))
+        .map(|(name, value)| (name, output::to_plain_text(&value)))
         .collect()
 }
 

@@ -129,16 +129,13 @@ pub(super) fn verify(
         signed,
         fault: error,
     };
-    print(&outcome, last_event, format)?;
+    output::show(format, &outcome, |outcome| print(outcome, last_event))?;
     anyhow::ensure!(outcome.ok, "verification of the exported audit log failed");
     Ok(())
 }
 
 /// Prints the verification result. `last_event` is the number of the last row, ignoring signature rows.
-fn print(outcome: &Verification, last_event: u64, format: Format) -> anyhow::Result<()> {
-    if format == Format::Json {
-        return output::json(outcome);
-    }
+fn print(outcome: &Verification, last_event: u64) {
     let Verification { first, last, signatures, signed, fault: error, .. } = outcome;
     outcome.gaps.iter().for_each(|gap| output::line(&format!("gap: {gap}")));
     let prefix = if outcome.gaps.is_empty() { "" } else { "otherwise " };
@@ -153,5 +150,4 @@ fn print(outcome: &Verification, last_event: u64, format: Format) -> anyhow::Res
             "rows after row {signed} are unsigned and may have been modified; export the log again"
         ));
     }
-    Ok(())
 }

@@ -188,23 +188,17 @@ pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyho
         anyhow::bail!("token {serial} not found");
     };
     let value = as_json(token);
-    match (format, value.as_object()) {
-        (Format::Text, Some(fields)) => {
-            let format_value = if output::terminal_width().is_some() { humanize } else { to_plain_text };
-            let mut fields = fields.clone();
-            // Scripts may read the row `info`, so it stays, as JSON on one line.
-            if let Ok(info) = serde_json::from_str::<Value>(&to_plain_text(&token.info)) {
-                fields.insert("info".to_owned(), info);
-            }
-            let rows = fields
-                .into_iter()
-                .chain(info_fields(token))
-                .map(|(name, value)| vec![name, format_value(&value)]);
-            output::table(&["FIELD", "VALUE"], rows);
-            Ok(())
-        }
-        _ => output::json(&value),
+    let (Format::Text, Some(fields)) = (format, value.as_object()) else { return output::json(&value) };
+    let format_value = if output::terminal_width().is_some() { humanize } else { to_plain_text };
+    let mut fields = fields.clone();
+    // Scripts may read the row `info`, so it stays, as JSON on one line.
+    if let Ok(info) = serde_json::from_str::<Value>(&to_plain_text(&token.info)) {
+        fields.insert("info".to_owned(), info);
     }
+    let rows =
+        fields.into_iter().chain(info_fields(token)).map(|(name, value)| vec![name, format_value(&value)]);
+    output::table(&["FIELD", "VALUE"], rows);
+    Ok(())
 }
 
 /// Returns the members of the token's `info`, with names such as `info.timeStep`.

@@ -161,14 +161,11 @@ async fn show(client: &Client, format: Format, id: u32, wait: bool) -> anyhow::R
         tokio::time::sleep(POLL_INTERVAL).await;
     };
     output::print_progress("");
-    print_details(format, &details)?;
+    output::show(format, &details, print_details)?;
     Ok(details.job)
 }
 
-fn print_details(format: Format, details: &InvitationJobDetails) -> anyhow::Result<()> {
-    if format == Format::Json {
-        return output::json(details);
-    }
+fn print_details(details: &InvitationJobDetails) {
     output::line(&summary(&details.job));
     if let Some(at) = &details.job.next_reminder {
         output::line(&format!("next reminder: {}", format_seconds(at)));
@@ -178,7 +175,6 @@ fn print_details(format: Format, details: &InvitationJobDetails) -> anyhow::Resu
             details.failures.iter().map(|failure| vec![failure.username.clone(), failure.reason.clone()]);
         output::table_with_long_text(&["NOT INVITED", "REASON"], rows);
     }
-    Ok(())
 }
 
 const fn state(job: &InvitationJob) -> &'static str {
