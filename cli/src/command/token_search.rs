@@ -2,12 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use tessera_client::{Client, ClientError, ShowRequest, TokenRow};
+use tessera_client::{Client, ClientError, ShowRequest, TokenPage, TokenRow};
 
 use crate::command::timestamp::Timestamp;
 
 /// Tokens per request.
 const PAGE_SIZE: u64 = 5000;
+
+/// Fetches one page of the tokens that match `request`. Pages count from 1.
+pub(super) async fn page(
+    client: &Client,
+    request: &ShowRequest,
+    number: u32,
+) -> Result<TokenPage, ClientError> {
+    let sort_by = request.sort_by.clone().or_else(|| Some("TokenSerialnumber".to_owned()));
+    let (page, page_size) = (Some(number.into()), Some(PAGE_SIZE));
+    client.show_tokens(&ShowRequest { sort_by, page, page_size, ..request.clone() }).await
+}
 
 /// Calls `visit` for every token that matches `request`, page by page.
 pub(super) async fn for_each(
@@ -15,13 +26,10 @@ pub(super) async fn for_each(
     request: &ShowRequest,
     mut visit: impl FnMut(TokenRow),
 ) -> Result<(), ClientError> {
-    for page in 1.. {
-        let sort_by = request.sort_by.clone().or_else(|| Some("TokenSerialnumber".to_owned()));
-        let request =
-            ShowRequest { sort_by, page: Some(page), page_size: Some(PAGE_SIZE), ..request.clone() };
-        let found = client.show_tokens(&request).await?;
+    for number in 1.. {
+        let found = page(client, request, number).await?;
         found.rows.into_iter().for_each(&mut visit);
-        if found.pages <= i64::try_from(page).unwrap_or(i64::MAX) {
+        if found.pages <= i64::from(number) {
             break;
         }
     }

@@ -7,10 +7,7 @@ use tessera_client::{ShowRequest, TokenRow};
 use tessera_core::text::csv::escape_formulas;
 
 use crate::command::prelude::*;
-use crate::command::realm;
-
-/// Tokens per request.
-const PAGE_SIZE: u64 = 5000;
+use crate::command::{realm, token_search};
 
 /// The columns have the names of the fields in `--json`.
 const HEADER: [&str; 16] = [
@@ -67,42 +64,36 @@ impl Export {
             }
         };
         // The state comes last, so that a script finds the other columns where it expects them.
-        let head: Vec<String> = HEADER.iter().map(|name| (*name).to_owned()).collect();
-        write_line(&line(&[head, self.user_fields.clone(), vec!["state".to_owned()]].concat()))?;
-        let (mut page, mut is_empty) = (1, true);
-        loop {
-            let request = ShowRequest {
-                serial: self.serial.clone(),
-                user: self.owner.clone(),
-                realm: self.realm.clone(),
-                sort_by: Some("TokenSerialnumber".to_owned()),
-                page: Some(page),
-                page_size: Some(PAGE_SIZE),
-                user_fields: self.user_fields.clone(),
-                with_state: true,
-                ..ShowRequest::default()
-            };
-            let found = client.show_tokens(&request).await?;
+        let head = HEADER.into_iter().chain(self.user_fields.iter().map(String::as_str)).chain(["state"]);
+        write_line(&line(head))?;
+        let request = ShowRequest {
+            serial: self.serial,
+            user: self.owner,
+            realm: self.realm,
+            user_fields: self.user_fields,
+            with_state: true,
+            ..ShowRequest::default()
+        };
+        let mut is_empty = true;
+        for page in 1.. {
+            let found = token_search::page(client, &request, page).await?;
             is_empty &= found.rows.is_empty();
             for token in &found.rows {
-                let owner_cells = self.user_fields.iter().map(|field| attribute(token, field));
+                let owner_cells = request.user_fields.iter().map(|field| attribute(token, field));
                 let state = token.state.clone().unwrap_or_default();
-                write_line(&line(
-                    &cells(token).into_iter().chain(owner_cells).chain([state]).collect::<Vec<_>>(),
-                ))?;
+                write_line(&line(cells(token).into_iter().chain(owner_cells).chain([state])))?;
             }
             if self.output.is_some() && found.pages > 1 {
                 output::print_progress(&format!("page {page} of {}", found.pages));
             }
-            if found.pages <= i64::try_from(page).unwrap_or(i64::MAX) {
-                if self.output.is_some() {
-                    output::print_progress("");
-                }
+            if found.pages <= i64::from(page) {
                 break;
             }
-            page += 1;
         }
-        match &self.realm {
+        if self.output.is_some() {
+            output::print_progress("");
+        }
+        match &request.realm {
             // CSV is read by programs, so treat it like JSON: warn about a missing realm instead of failing.
             Some(name) if is_empty => realm::ensure_exists(client, Format::Json, name).await,
             _ => Ok(()),
@@ -137,17 +128,15 @@ fn compact_json(text: &str) -> String {
 }
 
 /// Formats a CSV line, quoting cells where necessary and escaping spreadsheet formulas.
-pub(super) fn line(cells: &[String]) -> String {
-    let quoted = cells.iter().map(|cell| escape_formulas(cell)).map(|cell| {
+pub(super) fn line(cells: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let quoted = cells.into_iter().map(|cell| escape_formulas(cell.as_ref())).map(|cell| {
         if cell.contains(['"', ',', '\n', '\r']) {
             format!("\"{}\"", cell.replace('"', "\"\""))
         } else {
             cell
         }
     });
-    let mut line = quoted.collect::<Vec<_>>().join(",");
-    line.push_str("\r\n");
-    line
+    quoted.collect::<Vec<_>>().join(",") + "\r\n"
 }
 
 #[cfg(test)]
@@ -157,10 +146,10 @@ mod tests {
     /// Follows the quoting rules in RFC 4180 section 2.
     #[test]
     fn cells_are_quoted_only_when_needed() {
-        let cells = ["a", "b c", "d,e", "f\"g", "h\ni", ""].map(str::to_owned);
-        assert_eq!(line(&cells), "a,b c,\"d,e\",\"f\"\"g\",\"h\ni\",\r\n");
-        let cells = ["=1+1", "-1", "+49 170 1"].map(str::to_owned);
-        assert_eq!(line(&cells), "'=1+1,-1,+49 170 1\r\n");
+        let cells = ["a", "b c", "d,e", "f\"g", "h\ni", ""];
+        assert_eq!(line(cells), "a,b c,\"d,e\",\"f\"\"g\",\"h\ni\",\r\n");
+        let cells = ["=1+1", "-1", "+49 170 1"];
+        assert_eq!(line(cells), "'=1+1,-1,+49 170 1\r\n");
     }
 
     #[test]

@@ -403,14 +403,9 @@ fn token_cells(token: &PreviewedToken) -> Vec<String> {
 }
 
 fn write_report(path: &Path, rows: &[ImportRow]) -> anyhow::Result<()> {
-    let mut text = line(&["line", "serial", "outcome", "reason"].map(str::to_owned));
+    let mut text = line(["line", "serial", "outcome", "reason"]);
     for row in rows {
-        text.push_str(&line(&[
-            row.line.to_string(),
-            row.serial.clone(),
-            row.outcome.clone(),
-            row.reason.clone(),
-        ]));
+        text.push_str(&line([&row.line.to_string(), &row.serial, &row.outcome, &row.reason]));
     }
     std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
 }
