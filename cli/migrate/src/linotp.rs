@@ -65,7 +65,7 @@ pub(crate) async fn read(
     tokens::read(database, installation, &admins, plan).await?;
     token_notes::announce(plan);
     // Versions 2.10 and 2.11 share this data model.
-    if installation.setting("sql_data_model_version").is_some_and(|version| version.starts_with("2.10")) {
+    if version.starts_with("2.10") {
         token_notes::announce_ambiguous_realms(plan);
     }
     Ok(())

@@ -8,6 +8,7 @@ use tessera_core::policy::catalogue::authentication::DELETE_ON_AUTHENTICATION_EX
 use tessera_core::policy::query::Lookup;
 
 use super::findings::Finding;
+use super::policy_matches::value;
 use super::rehearsal::{Login, TrialError};
 use super::state::MemoryState;
 use crate::plan::Plan;
@@ -84,10 +85,7 @@ fn old_rules(login: &Login<'_>, tokenless: &Report) -> Result<Vec<TokenlessRule>
 }
 
 fn deletes_used_up_tokens(login: &Login<'_>) -> bool {
-    let mut accounts = login.rehearsal.accounts;
-    let found =
-        login.variant.policies.value(&DELETE_ON_AUTHENTICATION_EXCEED, &login.subject(), &mut accounts);
-    found.is_ok_and(|found| found.is_some_and(|found| found.value))
+    value(login, &DELETE_ON_AUTHENTICATION_EXCEED, &login.subject()).is_some_and(|found| found.value)
 }
 
 /// Blames the policy that turns the rule on, or else the setting.

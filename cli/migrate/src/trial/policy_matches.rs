@@ -102,7 +102,7 @@ pub(super) fn by_serial(plan: &Plan, login: &Login<'_>) -> Option<Finding> {
     })
 }
 
-fn value<T: ActionValue>(
+pub(super) fn value<T: ActionValue>(
     login: &Login<'_>,
     action: &Action<T>,
     subject: &Subject<'_>,

@@ -45,17 +45,13 @@ pub(super) async fn skip_existing(
             && (is_repeat || planned.is_none())
             && plan.default_realm.take().is_none_or(|name| name != realm.name)
         {
-            plan.report
-                .entry(Kind::Setting, "DefaultRealm")
-                .mark_left_out(format!("Tessera keeps its default realm {}", realm.name))
-                .affect(Direction::Either, Logins::all());
+            let reason = format!("Tessera keeps its default realm {}", realm.name);
+            report_difference(&mut plan.report, Kind::Setting, "DefaultRealm", reason);
         }
         let members = realm.resolvers.iter().filter_map(|spec| spec.rsplit('.').next());
         if planned.is_some_and(|planned| members.ne(planned)) {
-            plan.report
-                .entry(Kind::Realm, &realm.name)
-                .mark_left_out("the realm already exists in Tessera with different resolvers")
-                .affect(Direction::Either, Logins::in_realm(&realm.name));
+            let reason = "the realm already exists in Tessera with different resolvers";
+            report_difference(&mut plan.report, Kind::Realm, &realm.name, reason);
         }
     }
     if let Some(resolvers) = plan.realms.get(ADMIN_REALM) {

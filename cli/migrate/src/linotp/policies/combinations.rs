@@ -7,7 +7,7 @@ use tessera_core::record::PolicyV1;
 
 use crate::plan::Plan;
 use crate::policies::{active_text, turns_on};
-use crate::report::{Direction, Kind, Logins};
+use crate::report::{Direction, Entry, Kind, Logins};
 
 /// The plan must already have its policies and settings.
 pub(crate) fn translate(plan: &mut Plan) {
@@ -40,18 +40,13 @@ fn prohibit_tokenless_logins(plan: &mut Plan) {
     let policies: Vec<Policy> = plan.policies.iter().filter(blocked_logins).cloned().collect();
     let forwards = plan.policies.iter().any(|policy| active_text(policy, "forward_server").is_some());
     for policy in policies {
-        let origin = plan.policies.origin(policy.name.as_str()).to_owned();
         let name = format!("{}_needs_token", policy.name);
         let prohibition = PolicyV1 {
             scope: Scope::Authentication.name().into(),
             action: "passthru=false, passOnNoToken=false".into(),
             ..PolicyV1::clone(&policy.record)
         };
-        let entry = plan.report.entry(Kind::Policy, &origin);
-        match plan.policies.add(&origin, &name, prohibition) {
-            Ok(()) => entry.translate_to(name),
-            Err(reason) => entry.note(reason),
-        };
+        let entry = add_derived(plan, policy.name.as_str(), name, prohibition);
         entry.note("serial no longer rejects logins that a more specific policy, a setting or another server accepts without a token");
         entry.affect(
             Direction::Either,
@@ -64,12 +59,16 @@ fn add_policies(plan: &mut Plan, addition: Addition, note: &str) {
     let all: Vec<&Policy> = plan.policies.iter().collect();
     let added = all.iter().filter_map(|policy| Some((policy.name.clone(), addition(policy, &all)?)));
     for (source, (name, record)) in added.collect::<Vec<_>>() {
-        let origin = plan.policies.origin(source.as_str()).to_owned();
-        let entry = plan.report.entry(Kind::Policy, &origin);
-        match plan.policies.add(&origin, &name, record) {
-            Ok(()) => entry.translate_to(name),
-            Err(reason) => entry.note(reason),
-        };
-        entry.note(note);
+        add_derived(plan, source.as_str(), name, record).note(note);
+    }
+}
+
+/// Adds a policy that follows from the policy `source`, and returns the report entry of both.
+fn add_derived<'a>(plan: &'a mut Plan, source: &str, name: String, record: PolicyV1) -> &'a mut Entry {
+    let origin = plan.policies.origin(source).to_owned();
+    let entry = plan.report.entry(Kind::Policy, &origin);
+    match plan.policies.add(&origin, &name, record) {
+        Ok(()) => entry.translate_to(name),
+        Err(reason) => entry.note(reason),
     }
 }

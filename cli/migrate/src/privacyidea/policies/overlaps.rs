@@ -1,8 +1,5 @@
 //! Decides between rules that give one action different values.
 
-use std::net::IpAddr;
-
-use ipnet::IpNet;
 use tessera_core::policy::action_syntax::RawValue;
 use tessera_core::policy::catalogue;
 use tessera_core::policy::catalogue::authorization::PRIORITY;
@@ -11,6 +8,7 @@ use tessera_core::policy::combination::list_separator;
 use super::losses::is_protective;
 use super::name_lists::is_pattern;
 use super::rules::Rule;
+use crate::audit_export::parse_network;
 use crate::report::{Direction, Entry, Kind, Logins, Report};
 
 /// Drops the rules that never win, and keeps a priority only where one is needed.
@@ -92,10 +90,8 @@ fn intersection(one: Logins, other: Logins) -> Option<Logins> {
     };
     let has_patterns = one.users.iter().chain(&other.users).any(|user| is_pattern(user));
     let networks = |list: &[String]| {
-        list.iter()
-            .map(|text| text.parse::<IpNet>().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from)))
-            .collect::<Option<Vec<_>>>()
-            .filter(|list| !list.is_empty())
+        let networks: Option<Vec<_>> = list.iter().map(|text| parse_network(text)).collect();
+        networks.filter(|list| !list.is_empty())
     };
     if let Some((first, second)) = networks(&one.clients).zip(networks(&other.clients))
         && !first.iter().any(|a| second.iter().any(|b| a.contains(b) || b.contains(a)))
