@@ -210,11 +210,10 @@ impl Connection {
 
     /// Builds a client without a session.
     pub(super) fn anonymous(&self) -> anyhow::Result<Client> {
-        Ok(self.builder(&self.urls()?, self.trusted_ca()?)?.build()?)
+        self.anonymous_client(&self.urls()?)
     }
 
     /// Builds a client for `urls` without a session.
-    #[cfg(feature = "server")]
     pub(super) fn anonymous_client(&self, urls: &[String]) -> anyhow::Result<Client> {
         Ok(self.builder(urls, self.trusted_ca()?)?.build()?)
     }

@@ -143,7 +143,10 @@ impl DevDir {
         if !key.exists() {
             ClusterKeys::generate()?.create(&key)?;
         }
-        self.write_if_missing("admin-password", &self.state.admin_password)?;
+        let password = self.path.join("admin-password");
+        if !password.exists() {
+            secret_file::create_secret_file(&password, self.state.admin_password.as_bytes())?;
+        }
         let (ca_file, ca_key_file) = (self.path.join("ca.pem"), self.path.join("ca-key.pem"));
         if !ca_file.exists() {
             certificates::new_ca(&self.state.cluster_id)?.create(&ca_file, &ca_key_file)?;
@@ -167,11 +170,6 @@ impl DevDir {
             }
         }
         Ok(())
-    }
-
-    fn write_if_missing(&self, name: &str, content: &str) -> anyhow::Result<()> {
-        let path = self.path.join(name);
-        if path.exists() { Ok(()) } else { Ok(secret_file::create_secret_file(&path, content.as_bytes())?) }
     }
 
     fn write(&self) -> anyhow::Result<()> {

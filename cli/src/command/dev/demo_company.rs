@@ -115,7 +115,7 @@ pub(super) fn public_url(directory: &DevDir) -> String {
 pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> anyhow::Result<()> {
     let file = directory.path().join(format!("{REALM}.sqlite"));
     demo_directory::create(client, &file, REALM, users().map(|(employee, _)| employee)).await?;
-    post(client, "/system/setConfig", &[(BANNER_KEY, BANNER)]).await?;
+    client.call(Method::Post, "/system/setConfig", &[(BANNER_KEY, BANNER)]).await?;
     client.run(&SetSelfEnrollment { enabled: true, portal: false, url: Some(public_url(directory)) }).await?;
     // People trying the demo have no device for its tokens, but must still be able to sign in.
     for policy in client.list_policies(&GetPolicy::default()).await? {
@@ -124,7 +124,7 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
             client.set_policy(&Policy { action, realm: REALM.to_owned(), ..policy }, false).await?;
         }
     }
-    let callers = create_applications(client, directory, REALM).await?;
+    let callers = create_applications(client, directory).await?;
     let mut tasks = JoinSet::new();
     for first in 0..CONCURRENCY {
         let (client, callers, seed) = (client.clone(), callers.clone(), seed.to_owned());
@@ -141,23 +141,15 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
 }
 
 pub(super) async fn add_helpdesk(client: &Client, password: &str, realms: &[&str]) -> anyhow::Result<()> {
-    let password = Secret::new(password);
+    let (username, password) = (HELPDESK.to_owned(), Secret::new(password));
     // The account already exists if an earlier start was interrupted.
-    let username = HELPDESK.to_owned();
     if client.run(&ListAdmins).await?.iter().any(|admin| admin.username == username) {
-        client.run(&SetAdminPassword { username, password: password.clone() }).await?;
+        client.run(&SetAdminPassword { username, password }).await?;
     } else {
         let (role, realms) =
             (Some(RoleName::HelpDesk), Some(realms.iter().map(ToString::to_string).collect()));
-        client
-            .run(&AddAdmin { username, password: password.clone(), role, realms, password_only: true })
-            .await?;
+        client.run(&AddAdmin { username, password, role, realms, password_only: true }).await?;
     }
-    Ok(())
-}
-
-async fn post(client: &Client, path: &str, parameters: &[(&str, &str)]) -> anyhow::Result<()> {
-    client.call(Method::Post, path, parameters).await?;
     Ok(())
 }
 
@@ -210,12 +202,10 @@ impl DemoUser<'_> {
     }
 
     async fn post_for_user(&self, path: &str, parameters: &[(&str, &str)]) -> anyhow::Result<()> {
-        post(
-            self.client,
-            path,
-            &[&[("user", self.employee.login().as_str()), ("realm", REALM)], parameters].concat(),
-        )
-        .await
+        let login = self.employee.login();
+        let parameters = [&[("user", login.as_str()), ("realm", REALM)], parameters].concat();
+        self.client.call(Method::Post, path, &parameters).await?;
+        Ok(())
     }
 
     /// Enrolls a token and returns its serial.
@@ -260,7 +250,7 @@ struct Callers {
 }
 
 /// Creates one application of each type.
-async fn create_applications(client: &Client, directory: &DevDir, realm: &str) -> anyhow::Result<Callers> {
+async fn create_applications(client: &Client, directory: &DevDir) -> anyhow::Result<Callers> {
     // An interrupted start may have left applications whose keys are lost.
     for status in client.run(&ListApplications::default()).await?.applications {
         if [VPN, SSH, WIKI, INTRANET].contains(&status.application.name.as_str()) {
@@ -272,7 +262,7 @@ async fn create_applications(client: &Client, directory: &DevDir, realm: &str) -
             let change = SetApplication {
                 name: name.to_owned(),
                 kind: Some(kind),
-                realm: Some(realm.to_owned()),
+                realm: Some(REALM.to_owned()),
                 first_factor: Some(first_factor),
                 address: (kind == ApplicationKind::Radius).then(|| vec![VPN_ADDRESS.to_owned()]),
                 ..SetApplication::default()
@@ -281,14 +271,14 @@ async fn create_applications(client: &Client, directory: &DevDir, realm: &str) -
         };
     let caller = |key| Client::builder().urls(directory.urls()).application_key(key).build();
     add(VPN, ApplicationKind::Radius, FirstFactor::Password).await?;
-    client.run(&intranet(realm)).await?;
+    client.run(&intranet()).await?;
     Ok(Callers {
         ssh: caller(add(SSH, ApplicationKind::Pam, FirstFactor::Application).await?)?,
         wiki: caller(add(WIKI, ApplicationKind::Api, FirstFactor::Pin).await?)?,
     })
 }
 
-fn intranet(realm: &str) -> SetApplication {
+fn intranet() -> SetApplication {
     let staff = Some(vec!["staff".into()]);
     let oidc = OidcChange {
         redirect_uris: Some(vec![REDIRECT_URI.to_owned()]),
@@ -300,7 +290,7 @@ fn intranet(realm: &str) -> SetApplication {
     SetApplication {
         name: INTRANET.to_owned(),
         kind: Some(ApplicationKind::Oidc),
-        realm: Some(realm.to_owned()),
+        realm: Some(REALM.to_owned()),
         groups: staff,
         oidc,
         ..SetApplication::default()
