@@ -146,7 +146,8 @@ enum Command {
     ///
     /// With `--json`, `last_login.reason` holds the reason code of the last login, or `null`. If Active Directory
     /// rejects even the correct password, `password_problem` says why.
-    Why(why::WhyArgs),
+    #[command(after_help = why::EXAMPLES)]
+    Why(tessera_client::DiagnoseUser),
     /// Enroll and manage tokens.
     #[command(subcommand)]
     Token(token::Token),
@@ -248,7 +249,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Monitor(monitor) => connection.run(monitor, monitor::Monitor::run),
         Command::Report(report) => connection::block_on(report.run(connection)),
         Command::Doctor(doctor) => connection::block_on(doctor.run(connection)),
-        Command::Why(why) => connection.run(why, why::WhyArgs::run),
+        Command::Why(request) => connection.run(request, why::run),
         Command::Undo(undo) => connection.run(undo, undo::Undo::run),
         Command::Token(token) => connection::block_on(token.run(connection)),
         #[cfg(feature = "server")]

@@ -11,29 +11,23 @@ use tessera_core::decide::tokens::state::TokenState;
 use super::timestamp::format_seconds;
 use crate::command::prelude::*;
 
-#[derive(Args, Debug)]
-#[command(
-    after_help = "Examples:\n  tessera why alice\n  tessera why alice --app vpn\n  tessera why alice --realm office --client 192.0.2.1"
-)]
-pub(crate) struct WhyArgs {
-    #[command(flatten)]
-    request: DiagnoseUser,
-}
+pub(super) const EXAMPLES: &str = "Examples:
+  tessera why alice
+  tessera why alice --app vpn
+  tessera why alice --realm office --client 192.0.2.1";
 
-impl WhyArgs {
-    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let mut diagnosis = client.run(&self.request).await.inspect_err(super::audit::note_if_unavailable)?;
-        if format == Format::Text {
-            print(&diagnosis);
-            return Ok(());
-        }
-        // Scripts get text in these fields, where the endpoint has null.
-        let locks = diagnosis.tokens.iter_mut().map(|token| &mut token.locked_until);
-        for field in locks.chain([&mut diagnosis.realm]) {
-            field.get_or_insert_default();
-        }
-        output::json(&json!(diagnosis))
+pub(super) async fn run(request: DiagnoseUser, client: &Client, format: Format) -> anyhow::Result<()> {
+    let mut diagnosis = client.run(&request).await.inspect_err(super::audit::note_if_unavailable)?;
+    if format == Format::Text {
+        print(&diagnosis);
+        return Ok(());
     }
+    // Scripts get text in these fields, where the endpoint has null.
+    let locks = diagnosis.tokens.iter_mut().map(|token| &mut token.locked_until);
+    for field in locks.chain([&mut diagnosis.realm]) {
+        field.get_or_insert_default();
+    }
+    output::json(&json!(diagnosis))
 }
 
 fn print(diagnosis: &Diagnosis) {
