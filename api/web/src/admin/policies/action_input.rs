@@ -12,20 +12,11 @@ use crate::prelude::*;
 /// Longer values get a multi-line input.
 const MAX_INLINE_LEN: usize = 60;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ValueInput {
-    Switch,
-    Choice(&'static [&'static str]),
-    /// A number with optional bounds.
-    Number(Option<(i64, i64)>),
-    Text,
-}
-
 #[derive(Clone, Debug)]
 pub(crate) struct Action {
     pub(crate) name: String,
     pub(crate) value: String,
-    input: ValueInput,
+    definition: Option<&'static Definition>,
     pub(crate) description: String,
     /// Whether false would have an effect in this policy. If not, it is not offered.
     can_be_false: bool,
@@ -35,19 +26,10 @@ pub(crate) struct Action {
 fn action(scope: Option<Scope>, policy: &ActionMap, name: &str, value: String) -> Action {
     let definition = scope.and_then(|scope| catalogue::find(scope, name));
     let is_effective = |value: &RawValue| scope.is_none_or(|scope| has_effect(scope, policy, name, value));
-    let input = match definition.map(|def| (def.values, def.kind)) {
-        Some((AllowedValues::OneOf(list), _)) => ValueInput::Choice(list),
-        Some((AllowedValues::Range(min, max), _)) => ValueInput::Number(Some((min, max))),
-        Some((_, ValueType::Int)) => ValueInput::Number(None),
-        Some((_, ValueType::Bool)) => ValueInput::Switch,
-        Some((_, ValueType::Text | ValueType::Set | ValueType::IntOrDuration)) => ValueInput::Text,
-        None if matches!(value.as_str(), "true" | "false") => ValueInput::Switch,
-        None => ValueInput::Text,
-    };
     Action {
         name: name.to_owned(),
         value,
-        input,
+        definition,
         description: definition.map(Definition::description).unwrap_or_default(),
         can_be_false: is_effective(&RawValue::Off),
         has_effect: is_effective(policy.get(name).unwrap_or(&RawValue::On)),
@@ -85,15 +67,17 @@ pub(crate) fn value_input(
     values: &[(String, &str)],
     has_focus: bool,
 ) -> Html {
-    let Action { name, value, input: input_kind, .. } = action;
+    let Action { name, value, definition, .. } = action;
+    let (allowed, kind) = definition.map(|definition| (definition.values, definition.kind)).unzip();
+    let is_switch = kind.map_or(value == "true" || value == "false", |kind| kind == ValueType::Bool);
     let on_off = [
         ("true".to_owned(), language.say(msg::common_on)),
         ("false".to_owned(), language.say(msg::common_off)),
     ];
-    let raw_options: Vec<(String, &str)> = match input_kind {
-        ValueInput::Choice(list) => list.iter().map(|value| ((*value).to_owned(), *value)).collect(),
-        ValueInput::Switch => on_off.to_vec(),
-        ValueInput::Number(_) | ValueInput::Text => Vec::new(),
+    let raw_options: Vec<(String, &str)> = match allowed {
+        Some(AllowedValues::OneOf(list)) => list.iter().map(|value| ((*value).to_owned(), *value)).collect(),
+        _ if is_switch => on_off.to_vec(),
+        _ => Vec::new(),
     };
     let options = if values.is_empty() { raw_options.as_slice() } else { values };
     // Keep a stored false, or saving the form would turn the action on.
@@ -101,7 +85,7 @@ pub(crate) fn value_input(
     let options: Vec<_> = options.iter().filter(|(option, _)| is_offered(option)).collect();
     let is_known = options.iter().any(|(known, _)| known == value);
     let size = value.chars().count().clamp(6, MAX_INLINE_LEN);
-    let limits = if let ValueInput::Number(limits) = input_kind { *limits } else { None };
+    let limits = if let Some(AllowedValues::Range(min, max)) = allowed { Some((min, max)) } else { None };
     html! {
         @if !options.is_empty() {
             select.blank name=(id) id=(id) aria-label=(name) autofocus[has_focus] {
@@ -110,7 +94,7 @@ pub(crate) fn value_input(
             }
         } @else if value.contains('\n') || value.chars().count() > MAX_INLINE_LEN {
             textarea.input name=(id) id=(id) aria-label=(name) rows="3" autofocus[has_focus] { (value) }
-        } @else if matches!(input_kind, ValueInput::Number(_)) {
+        } @else if limits.is_some() || kind == Some(ValueType::Int) {
             input.blank type="number" name=(id) id=(id) value=(value) aria-label=(name) autofocus[has_focus]
                 min=[limits.map(|(least, _)| least)] max=[limits.map(|(_, most)| most)];
         } @else {

@@ -1,7 +1,7 @@
 //! Scope-specific wording for a policy's user, realm, client and time conditions.
 
 use tessera_core::policy::condition::user_list::with_group_names;
-use tessera_core::policy::{Policy, PolicyFields};
+use tessera_core::policy::{Policy, PolicyFields, Scope};
 
 use crate::components::role::holder_label;
 use crate::prelude::*;
@@ -19,12 +19,12 @@ pub(crate) struct ConditionLabels {
 }
 
 pub(crate) fn is_admin_scope(scope: &str) -> bool {
-    ["admin", "system", "audit", "cluster", "monitoring", "reporting.access", "tools"].contains(&scope)
+    Scope::named(scope).is_some_and(Scope::applies_to_administrators)
 }
 
 /// Returns true if an empty user field matches all users in this scope.
 pub(crate) fn defaults_to_all_users(scope: &str) -> bool {
-    ["admin", "authentication", "authorization", "enrollment", "selfservice"].contains(&scope)
+    Scope::named(scope).is_some_and(Scope::empty_means_wildcard)
 }
 
 pub(crate) fn condition_labels(language: Language, scope: &str) -> ConditionLabels {

@@ -311,15 +311,6 @@ impl Editor<'_> {
             field(&id, name, help, reason.map(|error| error.reason.as_str()), &text(&id, "text", value))
         };
         let action_error = self.draft.errors.iter().find(|error| error.field == Some(PolicyField::Actions));
-        let originals: [(&str, &str); 7] = [
-            ("scope", scope),
-            ("action", action),
-            ("user", user),
-            ("realm", realm),
-            ("client", client),
-            ("time", time),
-            ("active", active),
-        ];
         html! {
             (field("t.scope", "scope", say(msg::policy_part_system_policy_applies), None, &dropdown("t.scope", &scopes, scope)))
             (field("t.action", "action", say(msg::policy_comma_separated_actions_such),
@@ -330,7 +321,7 @@ impl Editor<'_> {
             (raw_field("client", say(msg::policy_comma_separated_ip_addresses), &PolicyField::Client, client))
             (raw_field("time", say(msg::policy_minute_hour_day_month_weekday), &PolicyField::Time, time))
             (select_field("t.active", "active", &[("True", "True"), ("False", "False")], active))
-            @for (name, value) in originals { (hidden_input(&format!("s.{name}"), value)) }
+            @for (name, value) in view::columns(self.fields()) { (hidden_input(&format!("s.{name}"), value)) }
         }
     }
 

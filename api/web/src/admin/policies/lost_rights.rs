@@ -14,19 +14,19 @@ pub(super) fn summary(lost: &LostRights) -> String {
     lost.iter().map(|(scope, actions)| format!("{scope}:{}", actions.join(","))).collect::<Vec<_>>().join(";")
 }
 
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other scopes are shown by name")]
 pub(super) fn scope_label(language: Language, scope: Scope) -> &'static str {
-    let labels = [
-        (Scope::Admin, msg::policy_tokens_and_users),
-        (Scope::Audit, msg::common_audit_log),
-        (Scope::Authorization, msg::policy_signing_in),
-        (Scope::Cluster, msg::common_cluster),
-        (Scope::Monitoring, msg::policy_monitoring),
-        (Scope::ReportingAccess, msg::common_reports),
-        (Scope::System, msg::policy_settings_and_policies),
-        (Scope::Tools, msg::policy_user_import),
-    ];
-    let label = labels.into_iter().find(|(known, ..)| *known == scope);
-    label.map_or(scope.name(), |(_, text)| language.say(text))
+    language.say(match scope {
+        Scope::Admin => msg::policy_tokens_and_users,
+        Scope::Audit => msg::common_audit_log,
+        Scope::Authorization => msg::policy_signing_in,
+        Scope::Cluster => msg::common_cluster,
+        Scope::Monitoring => msg::policy_monitoring,
+        Scope::ReportingAccess => msg::common_reports,
+        Scope::System => msg::policy_settings_and_policies,
+        Scope::Tools => msg::policy_user_import,
+        _ => return scope.name(),
+    })
 }
 
 /// Renders the warning with a button that saves the enclosing form.

@@ -94,19 +94,17 @@ fn matches(language: Language, policy: &Policy, query: &str) -> bool {
     query.to_lowercase().split_whitespace().all(|word| text.contains(word))
 }
 
+/// Returns the name and the stored text of each field.
+pub(super) fn columns(fields: &PolicyFields) -> impl Iterator<Item = (&'static str, &str)> {
+    let PolicyFields { scope, action, user, realm, client, time, active } = fields;
+    let texts: [&str; 7] = [scope, action, user, realm, client, time, switch_value(*active)];
+    ["scope", "action", "user", "realm", "client", "time", "active"].into_iter().zip(texts)
+}
+
 /// Returns the name and both values of each field that differs.
 pub(crate) fn differences(one: &PolicyFields, other: &PolicyFields) -> Vec<(&'static str, String, String)> {
-    let active = |fields: &PolicyFields| switch_value(fields.active).to_owned();
-    let texts = [
-        ("scope", one.scope.to_string(), other.scope.to_string()),
-        ("action", one.action.to_string(), other.action.to_string()),
-        ("user", one.user.to_string(), other.user.to_string()),
-        ("realm", one.realm.to_string(), other.realm.to_string()),
-        ("client", one.client.to_string(), other.client.to_string()),
-        ("time", one.time.to_string(), other.time.to_string()),
-        ("active", active(one), active(other)),
-    ];
-    texts.into_iter().filter(|(_, one, other)| one != other).collect()
+    let changed = columns(one).zip(columns(other)).filter(|(one, other)| one != other);
+    changed.map(|((name, one), (_, other))| (name, one.to_owned(), other.to_owned())).collect()
 }
 
 #[derive(Default)]
