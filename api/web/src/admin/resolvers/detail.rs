@@ -1,5 +1,7 @@
 //! `/manage/stores/new` and `/manage/stores/{name}`: the pages around a resolver's form, and their dialogs.
 
+use std::ops::ControlFlow;
+
 use tessera_core::decide::system::strict::Checked;
 use tessera_core::decide::users::resolver::{
     DelResolver, GetResolver, MigrateResolver, ResolverView, TestResolver,
@@ -8,7 +10,6 @@ use tessera_core::decide::users::resolver_overview::GetResolverOverview;
 use tessera_core::decision::facts::ResolverTest;
 
 use super::edit::EditPage;
-use super::realm_assignment::FormOutcome;
 use super::test_result::{TestResult, render_failure};
 use super::view::{
     ResolverType, breadcrumb_nav, links, reachability_badge, realm_links, realm_url, resolver_url,
@@ -47,8 +48,8 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         }
     };
     let form = match outcome {
-        FormOutcome::Done(reply) => return Ok(reply),
-        FormOutcome::Form(form) => form,
+        ControlFlow::Break(reply) => return Ok(reply),
+        ControlFlow::Continue(form) => form,
     };
     let path = [("/manage/stores", Section::Resolvers.name(language)), ("/manage/stores/new", new)];
     let content =
@@ -75,13 +76,13 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let outcome = if kind == ResolverType::Imported && ctx.has_right("tools/import_users") {
         user_import::handle_form(&call, &ctx, Some(&view.name)).await?
     } else if matches!(kind, ResolverType::Imported | ResolverType::Administrators) {
-        FormOutcome::Form(Html::default())
+        ControlFlow::Continue(Html::default())
     } else {
         EditPage::from_view(view, kind, !realms.is_empty(), &ctx).handle_form(&call, &ctx, editor).await?
     };
     let form = match outcome {
-        FormOutcome::Done(reply) => return Ok(reply),
-        FormOutcome::Form(form) => form,
+        ControlFlow::Break(reply) => return Ok(reply),
+        ControlFlow::Continue(form) => form,
     };
     let (language, count) = (ctx.language, count_users(&call, view).await?);
     let failure = overview.unavailable_resolvers.get(&view.spec);

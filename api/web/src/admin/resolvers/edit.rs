@@ -1,6 +1,6 @@
 //! The form that creates, tests and edits a resolver.
 
-use std::sync::Arc;
+use std::ops::ControlFlow;
 
 use tessera_core::configuration::fields::{Field as Spec, FieldType, Presence, Role, by_role};
 use tessera_core::decide::impact::DraftChange;
@@ -9,7 +9,7 @@ use tessera_core::record::Key;
 use tessera_core::user::UserEntry;
 
 use super::fields::{self, FieldValues, fields_of};
-use super::realm_assignment::{self, FormOutcome, NameAndRealm};
+use super::realm_assignment::{self, NameAndRealm};
 use super::test_result::{SampleUser, TestResult};
 use super::view::{ResolverType, form_url};
 use crate::admin::context::AdminContext;
@@ -58,14 +58,14 @@ impl EditPage {
         call: &Call,
         ctx: &AdminContext,
         mut editor: Editor,
-    ) -> Result<FormOutcome, Failure> {
+    ) -> Result<ControlFlow<Reply, Html>, Failure> {
         let stored = self.current_name.as_deref();
         let mut placement =
             realm_assignment::name_and_realm_fields(call, self.kind, stored, self.has_realm).await?;
         let test_result = match call.params.text("action") {
             Some("try") => Some(self.test(call).await?),
             Some("save") => match Box::pin(self.save(call, ctx, &editor)).await {
-                Ok(reply) => return Ok(FormOutcome::Done(reply)),
+                Ok(reply) => return Ok(ControlFlow::Break(reply)),
                 Err(failure) => {
                     let refusal = extract_refusal(failure)?;
                     editor.refusal = Some(refusal.clone()).filter(Refusal::is_stale);
@@ -75,7 +75,7 @@ impl EditPage {
             },
             _ => None,
         };
-        Ok(FormOutcome::Form(self.render(&editor, &placement, test_result.as_ref())))
+        Ok(ControlFlow::Continue(self.render(&editor, &placement, test_result.as_ref())))
     }
 
     fn definition(&self, params: &Params) -> Result<SetResolver, Refusal> {
@@ -96,7 +96,11 @@ impl EditPage {
         let is_plaintext = is_unencrypted(&definition);
         Ok(match call.run_as_action("admin/testresolver", TestResolverDraft(definition)).await {
             Ok(Ok(sample)) => TestResult::Success {
-                sample: sample.first.iter().map(sample_user).collect(),
+                sample: sample
+                    .first
+                    .iter()
+                    .map(|user| SampleUser::new(&user.login, &user.attributes))
+                    .collect(),
                 count: sample.users,
                 note: sample.problem,
                 is_unencrypted: is_plaintext,
@@ -131,17 +135,6 @@ impl EditPage {
 fn is_unencrypted(definition: &SetResolver) -> bool {
     let text = |name: &str| definition.parameters.get(name).map_or("", String::as_str);
     text("EnforceTLS") == "False" && text("LDAPURI").split(',').any(|uri| uri.trim().starts_with("ldap://"))
-}
-
-fn sample_user(entry: &Arc<UserEntry>) -> SampleUser {
-    let text = |name: &str| entry.attributes.get(name).map_or("", String::as_str);
-    let phone = if text("mobile").is_empty() { text("phone") } else { text("mobile") };
-    SampleUser {
-        name: format!("{} {}", text("givenname"), text("surname")).trim().to_owned(),
-        login: entry.login.clone(),
-        email: text("email").to_owned(),
-        phone: phone.to_owned(),
-    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -29,18 +29,10 @@ pub(super) const fn title(language: Language, cause: &FailureCause) -> &'static 
 }
 
 pub(super) fn advice(language: Language, cause: &FailureCause) -> String {
-    if let FailureCause::CertificateNameMismatch(names) = cause
-        && !names.is_empty()
-    {
-        let names = names.join(", ");
-        return say!(language, resolver_connect_using_one_hostnames, names);
-    }
-    let text = general_advice(cause);
-    language.say(text).to_owned()
-}
-
-const fn general_advice(cause: &FailureCause) -> Label {
-    match cause {
+    let text = match cause {
+        FailureCause::CertificateNameMismatch(names) if !names.is_empty() => {
+            return say!(language, resolver_connect_using_one_hostnames, names = names.join(", "));
+        }
         FailureCause::EncryptionRequired => msg::resolver_use_ldaps_or_enable,
         FailureCause::AnonymousBindRefused => msg::resolver_enter_bind_dn_and,
         FailureCause::CredentialsRefused => msg::resolver_check_account_and_password,
@@ -59,5 +51,6 @@ const fn general_advice(cause: &FailureCause) -> Label {
         FailureCause::PermissionDenied => msg::resolver_grant_read_access_account,
         FailureCause::NoUsableLine => msg::resolver_each_line_must_use,
         FailureCause::Other => msg::resolver_see_error_message_below,
-    }
+    };
+    language.say(text).to_owned()
 }

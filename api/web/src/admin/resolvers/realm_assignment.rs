@@ -18,11 +18,6 @@ const SUGGESTED_FIRST_REALM: &str = "users";
 /// realm name.
 const NEW_REALM: &str = ":new";
 
-pub(crate) enum FormOutcome {
-    Done(Reply),
-    Form(Html),
-}
-
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NameAndRealm {
     pub(crate) name: String,

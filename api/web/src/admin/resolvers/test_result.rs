@@ -1,5 +1,7 @@
 //! Renders the result of a resolver test.
 
+use std::collections::BTreeMap;
+
 use tessera_core::resolver::failure::ResolverFailure;
 
 use super::view::{ResolverType, user_count};
@@ -14,6 +16,15 @@ pub(crate) struct SampleUser {
     pub(crate) email: String,
     /// The mobile number, falling back to the landline.
     pub(crate) phone: String,
+}
+
+impl SampleUser {
+    pub(super) fn new(login: &str, attributes: &BTreeMap<String, String>) -> Self {
+        let text = |name: &str| attributes.get(name).map_or("", String::as_str);
+        let name = format!("{} {}", text("givenname"), text("surname")).trim().to_owned();
+        let phone = if text("mobile").is_empty() { text("phone") } else { text("mobile") };
+        Self { name, login: login.to_owned(), email: text("email").to_owned(), phone: phone.to_owned() }
+    }
 }
 
 #[derive(Clone, Debug)]

@@ -1,6 +1,7 @@
 //! Imports users from a file, after a preview.
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 
 use tessera_api_ops::table_params::table_options;
 use tessera_core::decide::users::resolver::ImportUsers;
@@ -11,7 +12,7 @@ use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
 use tessera_node::{check_passwords, has_password};
 
-use super::realm_assignment::{self, FormOutcome, NameAndRealm};
+use super::realm_assignment::{self, NameAndRealm};
 use super::test_result::{SampleUser, render_failure, table};
 use super::view::{ResolverType, form_url, user_count};
 use crate::admin::context::AdminContext;
@@ -30,7 +31,7 @@ pub(super) async fn handle_form(
     call: &Call,
     ctx: &AdminContext,
     stored: Option<&str>,
-) -> Result<FormOutcome, Failure> {
+) -> Result<ControlFlow<Reply, Html>, Failure> {
     let (language, is_new) = (ctx.language, stored.is_none());
     let mut placement =
         realm_assignment::name_and_realm_fields(call, ResolverType::Imported, stored, !is_new).await?;
@@ -38,7 +39,7 @@ pub(super) async fn handle_form(
     let outcome = match call.params.text("action") {
         Some("look") => Some(preview(call, language, &name).await),
         Some("import") => match import(call, ctx, &name, is_new).await {
-            Ok(reply) => return Ok(FormOutcome::Done(reply)),
+            Ok(reply) => return Ok(ControlFlow::Break(reply)),
             Err(failure) => Some(Err(failure)),
         },
         _ => None,
@@ -59,7 +60,7 @@ pub(super) async fn handle_form(
     let encodings =
         [("", ctx.say(msg::resolver_unicode_default)), ("windows-1252", "Windows (windows-1252)")];
     let file = html! { input.input type="file" name="file" id="file" accept=".csv,.txt,text/*" autofocus[must_reselect_file]; };
-    Ok(FormOutcome::Form(html! {
+    Ok(ControlFlow::Continue(html! {
         form.question.store method="post" enctype="multipart/form-data" action=(form_url(ResolverType::Imported, stored)) {
             (hidden_input("csrf_token", &ctx.csrf))
             (field("file", ctx.say(msg::resolver_full_user_list), ctx.say(msg::resolver_one_user_per_line), None, &file))
@@ -105,7 +106,8 @@ fn footer(
 
 async fn preview(call: &Call, language: Language, name: &str) -> Result<Html, Failure> {
     let ParsedUsers { users, ignored_columns } = uploaded_users(call, language, name, true).await?;
-    let sample: Vec<_> = users.iter().take(SAMPLE_SIZE).map(sample_user).collect();
+    let first = users.iter().take(SAMPLE_SIZE);
+    let sample: Vec<_> = first.map(|user| SampleUser::new(&user.username, &user.attributes())).collect();
     let passwords = users.iter().filter(|user| has_password(user)).count();
     let changes = run(call, name, users, true).await?;
     Ok(html! {
@@ -165,16 +167,6 @@ fn is_passwd(text: &str) -> bool {
         let mark = line.find([':', ',', ';', '\t']).and_then(|index| line.get(index..));
         mark.is_some_and(|rest| rest.starts_with(':')) && line.split(':').count() >= PASSWD_FIELDS
     })
-}
-
-fn sample_user(user: &ManagedUser) -> SampleUser {
-    let phone = if user.mobile.is_empty() { &user.phone } else { &user.mobile };
-    SampleUser {
-        name: format!("{} {}", user.givenname, user.surname).trim().to_owned(),
-        login: user.username.clone(),
-        email: user.email.clone(),
-        phone: phone.clone(),
-    }
 }
 
 fn render_changes(language: Language, changes: &UserDiff, passwords: u64) -> Html {
