@@ -147,15 +147,15 @@ pub(crate) fn passkey_errors(language: Language, duplicate: &str, wrong_domain: 
 }
 
 /// Returns a distinct label for each type, unlike the token list, which uses one label for several related types.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the token list tells the other types apart")]
 pub(crate) fn type_label(language: Language, token_type: TokenType) -> &'static str {
-    let labels = [
-        (TokenType::Totp, language.say(msg::token_time_based_totp)),
-        (TokenType::Hmac, language.say(msg::token_counter_based_hotp)),
-        (TokenType::Push, language.say(msg::token_push_notification)),
-        (TokenType::Qr, language.say(msg::token_qr_code_login)),
-        (TokenType::U2f, language.say(msg::token_security_key_u2f)),
-        (TokenType::Yubico, "YubiCloud"),
-    ];
-    let specific = labels.into_iter().find_map(|(known, label)| (known == token_type).then_some(label));
-    specific.unwrap_or_else(|| TokenTypeLabel::new(token_type.name(), false).name(language))
+    language.say(match token_type {
+        TokenType::Totp => msg::token_time_based_totp,
+        TokenType::Hmac => msg::token_counter_based_hotp,
+        TokenType::Push => msg::token_push_notification,
+        TokenType::Qr => msg::token_qr_code_login,
+        TokenType::U2f => msg::token_security_key_u2f,
+        TokenType::Yubico => return "YubiCloud",
+        _ => TokenTypeLabel::new(token_type.name(), false).names,
+    })
 }

@@ -68,11 +68,9 @@ pub(super) async fn run(call: &mut Call, flow: &Flow) -> Result<Reply, Failure> 
         Step::Prompt(challenge, error) => {
             let status =
                 error.as_ref().filter(|_| matches!(flow, Flow::Admin { .. })).map(|error| error.status(flow));
-            let reply = page(call, flow, challenge, error).await?.outcome(ReplyOutcome::Rejected);
-            Ok(match status {
-                Some(status) => reply.status(status),
-                None => reply,
-            })
+            let mut reply = page(call, flow, challenge, error).await?;
+            reply.status = status.unwrap_or(reply.status);
+            Ok(reply.outcome(ReplyOutcome::Rejected))
         }
     }
 }

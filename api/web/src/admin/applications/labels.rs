@@ -54,20 +54,18 @@ pub(super) fn rules(language: Language, record: &ApplicationV1, status: Option<&
     }
 }
 
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other labels fit into a sentence")]
 fn method_phrase(language: Language, method: TokenType) -> &'static str {
-    let phrases = [
-        (TokenType::Totp, language.say(msg::app_authenticator_app)),
-        (TokenType::Hmac, language.say(msg::app_counter_based_token)),
-        (TokenType::Push, language.say(msg::app_push)),
-        (TokenType::Fido2, language.say(msg::app_passkey)),
-        (TokenType::Tan, language.say(msg::app_recovery_code)),
-        (TokenType::Email, language.say(msg::app_email)),
-        (TokenType::Voice, language.say(msg::app_phone_call)),
-    ];
-    phrases
-        .into_iter()
-        .find(|(known, _)| *known == method)
-        .map_or_else(|| type_label(language, method), |(_, phrase)| phrase)
+    language.say(match method {
+        TokenType::Totp => msg::app_authenticator_app,
+        TokenType::Hmac => msg::app_counter_based_token,
+        TokenType::Push => msg::app_push,
+        TokenType::Fido2 => msg::app_passkey,
+        TokenType::Tan => msg::app_recovery_code,
+        TokenType::Email => msg::app_email,
+        TokenType::Voice => msg::app_phone_call,
+        _ => return type_label(language, method),
+    })
 }
 
 fn alternatives(language: Language, names: impl ExactSizeIterator<Item: ToHtml>) -> Html {

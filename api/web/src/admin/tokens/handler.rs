@@ -149,17 +149,14 @@ impl Search {
                 .iter()
                 .any(|name| name.eq_ignore_ascii_case(&self.query))
         };
-        let user = match self.users.users.as_slice() {
-            [only] => Some(only),
-            several => Some(several.iter().filter(is_exact_match).collect::<Vec<_>>())
-                .filter(|selected| selected.len() == 1)
-                .and_then(|selected| selected.first().copied()),
-        };
-        if let Some(user) = user {
+        let users = &self.users.users;
+        let candidates: Vec<_> =
+            users.iter().filter(|user| users.len() == 1 || is_exact_match(user)).collect();
+        if let [user] = candidates.as_slice() {
             return Some(user_url(user.realm.as_str(), &user.entry.login));
         }
         match self.page.rows.as_slice() {
-            [only] if self.users.users.is_empty() => Some(token_url(only.serial.as_str())),
+            [only] if users.is_empty() => Some(token_url(only.serial.as_str())),
             _ => None,
         }
     }

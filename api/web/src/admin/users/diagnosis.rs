@@ -166,23 +166,17 @@ impl UserPage<'_> {
     }
 
     fn no_token_text(&self) -> String {
-        if let Some(resolver) = self
-            .diagnosis
-            .linked_resolver
-            .as_ref()
-            .map(ToString::to_string)
-            .filter(|_| self.diagnosis.rules.is_empty())
-        {
-            return say!(self.ctx.language, user_linked_account_in_resolver, resolver);
+        let (language, rules) = (self.ctx.language, &self.diagnosis.rules);
+        match &self.diagnosis.linked_resolver {
+            _ if !rules.is_empty() => {
+                say!(language, user_logging_in_without_token, bypass_rules = rules.join(", "))
+            }
+            Some(resolver) => say!(language, user_linked_account_in_resolver, resolver),
+            None if self.diagnosis.has_former_factor => {
+                self.ctx.say(msg::user_user_had_second_factor).to_owned()
+            }
+            None => self.ctx.say(msg::user_user_no_token_yet).to_owned(),
         }
-        if self.diagnosis.rules.is_empty() && self.diagnosis.has_former_factor {
-            return self.ctx.say(msg::user_user_had_second_factor).to_owned();
-        }
-        if self.diagnosis.rules.is_empty() {
-            return self.ctx.say(msg::user_user_no_token_yet).to_owned();
-        }
-        let bypass_rules = self.diagnosis.rules.join(", ");
-        say!(self.ctx.language, user_logging_in_without_token, bypass_rules)
     }
 
     fn last_login(&self) -> String {

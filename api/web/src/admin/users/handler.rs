@@ -1,6 +1,5 @@
 //! Handles the user page with its login diagnosis.
 
-use tessera_api_ops::user_paging::paginate;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::directory::user::UserParams;
@@ -177,14 +176,12 @@ async fn entry(
     }
     let term = SearchTerm { field: "username".to_owned(), pattern: user.user.clone() };
     let realm = UserParams { user: String::new(), ..user.clone() };
-    let users = match call.run_list(UserList { user: realm, terms: vec![term] }).await {
-        Ok((listing, _permits)) => listing.users,
+    match call.run_list(UserList { user: realm, terms: vec![term] }).await {
+        Ok((listing, _permits)) => Ok(listing.users.into_iter().next().map(|user| user.entry)),
         // The diagnosis reports the outage.
-        Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => return Ok(None),
-        Err(other) => return Err(other),
-    };
-    let (_, mut first) = paginate(users, 0, 1);
-    Ok(first.next().map(|user| user.entry))
+        Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => Ok(None),
+        Err(other) => Err(other),
+    }
 }
 
 fn last_login(recent: &RecentEvents) -> LastLogin {
