@@ -124,14 +124,9 @@ impl RouteTable {
         self.add_page(path, methods, ADMIN_CHECKED_IN_HANDLER, page)
     }
 
-    /// Adds a UI page that accepts files.
-    pub fn add_upload_page(
-        self,
-        path: &'static str,
-        methods: Methods,
-        access: Access,
-        page: impl HandlerFn,
-    ) -> Self {
+    /// Like [`Self::add_admin_page`], for a page whose form has files.
+    pub fn add_upload_page(self, path: &'static str, page: impl HandlerFn) -> Self {
+        let (methods, access) = (Methods::Any, ADMIN_CHECKED_IN_HANDLER);
         self.add_route(RouteSpec { path, methods, access, doc: &UPLOAD_PAGE }, page_handler(page), true)
     }
 

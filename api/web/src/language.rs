@@ -1,6 +1,6 @@
 //! The choice of language, which all parts of the UI share.
 
-use http::header::{HeaderValue, SET_COOKIE};
+use tessera_api_http::auth::cookie::with_cookie;
 use tessera_api_http::page_request::LANGUAGE_COOKIE;
 
 use crate::prelude::*;
@@ -18,9 +18,6 @@ pub(crate) fn other_languages(current: Language, class: &str) -> Html {
 pub(crate) async fn set_language(call: Call) -> Result<Reply, Failure> {
     let language = call.params.text("language").and_then(Language::from_code).unwrap_or_default();
     let line = format!("{LANGUAGE_COOKIE}={}; Max-Age=31536000; Path=/; SameSite=Lax", language.code());
-    let reply = see_other(call.page_request.safe_redirect_target(&call.page_request.address));
-    Ok(match HeaderValue::from_str(&line) {
-        Ok(cookie) => reply.header(SET_COOKIE, cookie),
-        Err(_) => reply,
-    })
+    let back = call.page_request.safe_redirect_target(&call.page_request.address);
+    Ok(with_cookie(see_other(back), &line))
 }

@@ -1,8 +1,6 @@
 //! Route table for the web UI.
 
-use tessera_api_http::endpoint::{
-    ADMIN_CHECKED_IN_HANDLER, Access, Methods, requires_action, requires_action_local,
-};
+use tessera_api_http::endpoint::{Access, Methods, requires_action, requires_action_local};
 use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
 
@@ -52,12 +50,7 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         .add_admin_page("/manage/undo/review", Any, admin::undo::review)
         .add_admin_page("/manage/undo/purge", Any, admin::undo::purge)
         .add_page("/manage/audit", Get, requires_action(&access::VIEW), admin::audit::handler::list)
-        .add_upload_page(
-            "/manage/tokens/import",
-            Any,
-            ADMIN_CHECKED_IN_HANDLER,
-            admin::token_import::handler::page,
-        )
+        .add_upload_page("/manage/tokens/import", admin::token_import::handler::page)
 }
 
 fn add_history_routes(table: RouteTable) -> RouteTable {
@@ -90,7 +83,7 @@ fn add_configuration_routes(table: RouteTable) -> RouteTable {
         .add_admin_page("/manage/subscription", Any, admin::subscription::page)
         .add_admin_page("/manage/protection", Any, admin::protection::page)
         .add_admin_page("/manage/sinks", Any, admin::sinks::page)
-        .add_upload_page("/manage/branding", Any, ADMIN_CHECKED_IN_HANDLER, admin::branding::page)
+        .add_upload_page("/manage/branding", admin::branding::page)
         .add_admin_page("/manage/branding/mail/{kind}", Any, admin::branding::mail::page)
         .add_page("/manage/doctor", Get, requires_action(&access::READ), admin::doctor::page)
 }

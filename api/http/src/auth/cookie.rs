@@ -104,8 +104,8 @@ pub fn clear(reply: Reply, names: &CookieNames) -> Reply {
     })
 }
 
-pub(crate) fn with_cookie(reply: Reply, line: &str) -> Reply {
-    // Cookie values are base64url strings or UUIDs, so the line is always a valid header value.
+pub fn with_cookie(reply: Reply, line: &str) -> Reply {
+    // Cookie values are base64url strings, UUIDs or language codes, so the line is always a valid header value.
     match HeaderValue::from_str(line) {
         Ok(value) => reply.header(SET_COOKIE, value),
         Err(_) => reply,

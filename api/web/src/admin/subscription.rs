@@ -79,17 +79,14 @@ fn upload_form(
         true => ctx.say(msg::subscription_replace_subscription),
         false => ctx.say(msg::subscription_install_subscription),
     };
+    let input = html! { input.input type="file" name="license" id="license" accept=".pem,.txt,.lic" aria-describedby="license-help"; };
     html! {
         section {
             form.question.card.ask method="post" action=(PAGE) enctype="multipart/form-data" {
                 (hidden_input("csrf_token", &ctx.csrf))
                 h2 { (title) }
                 (alert(problem))
-                div.field {
-                    label for="license" { (ctx.say(msg::subscription_subscription_file)) }
-                    input.input type="file" name="license" id="license" accept=".pem,.txt,.lic" aria-describedby="license-help";
-                    span.help #license-help { (ctx.say(msg::subscription_text_file_came_with)) }
-                }
+                (field("license", ctx.say(msg::subscription_subscription_file), ctx.say(msg::subscription_text_file_came_with), None, &input))
                 div.buttons {
                     button.button name="action" value="install" { (ctx.say(msg::subscription_install)) }
                     @if is_installed && !confirms_removal {

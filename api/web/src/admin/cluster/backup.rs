@@ -51,7 +51,7 @@ pub(super) fn passphrase_form(ctx: &AdminContext, problem: Option<&str>) -> Repl
 /// `POST /manage/cluster/backup`.
 pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("cluster/backup");
-    let mut submitted = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
+    let mut submitted = |name| call.params.take_secret(name).unwrap_or_default();
     let (passphrase, confirmation) = (submitted("passphrase"), submitted("again"));
     let language = call.page_request.language;
     let stream = if passphrase.expose().chars().count() < PASSPHRASE_CHARACTERS_MIN {

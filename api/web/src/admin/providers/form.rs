@@ -85,7 +85,7 @@ impl Provider<'_> {
                     h1 { (self.title()) @if !self.is_new { " " span.soft.small { (class_label(self.kind, self.ctx.language)) } } }
                     @if self.is_default { (StatusStyle::Healthy.badge(&self.ctx.say(msg::common_default))) }
                     @if self.ctx.may_write() && !self.is_new && !self.is_default {
-                        (self.action_button("default", self.ctx.say(msg::common_make_default)))
+                        (self.ctx.form(&self.url()).button("", "action", "default", self.ctx.say(msg::common_make_default)))
                     }
                 }
                 @if self.is_new { (self.class_picker()) }
@@ -94,10 +94,6 @@ impl Provider<'_> {
                 @if !self.is_new { (self.delete_section()) }
             }
         }
-    }
-
-    fn action_button(&self, action: &str, text: &str) -> Html {
-        self.ctx.form(&self.url()).button("", "action", action, text)
     }
 
     fn class_picker(&self) -> Html {

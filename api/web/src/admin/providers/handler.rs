@@ -39,7 +39,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     }
     let (editor, channel) = (Editor::open(&call), channel(&call)?);
     let name = item_name(&call, "name");
-    let all = list_providers(&call, channel).await?;
+    let mut all = call.run_as_action("system/getProvider", ListProviders).await?;
+    all.retain(|provider| provider.channel == channel);
     let is_only = all.len() == 1;
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
     let missing =
@@ -68,12 +69,6 @@ fn channel(call: &Call) -> Result<Channel, Refusal> {
     let code = call.path_param("type");
     Channel::named(code)
         .ok_or_else(|| invalid_param("type", format!("'{code}' is not one of sms, email, voice, push")))
-}
-
-async fn list_providers(call: &Call, channel: Channel) -> Result<Vec<ListedProvider>, Failure> {
-    let mut all = call.run_as_action("system/getProvider", ListProviders).await?;
-    all.retain(|provider| provider.channel == channel);
-    Ok(all)
 }
 
 struct ProviderContext {

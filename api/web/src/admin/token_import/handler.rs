@@ -12,7 +12,7 @@ use tessera_node::{Node, TaskError};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::problems::file_error;
-use super::view::{ImportResult, Preview, Upload, realms, to_u64};
+use super::view::{ImportResult, Preview, Upload, realms};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
 use crate::prelude::*;
@@ -158,8 +158,7 @@ async fn preview_import(
     let has_owners = parsed.has_owners;
     let summary = token_import::summarize(call, parsed, true, permit).await?;
     let line_errors = skipped_lines(&summary);
-    let [created, replaced, unchanged] = [summary.created, summary.replaced, summary.unchanged].map(to_u64);
-    let Summary { preview: sample, notes, .. } = summary;
+    let Summary { created, replaced, unchanged, preview: sample, notes, .. } = summary;
     Ok(Preview { created, replaced, unchanged, line_errors, sample, has_owners, notes })
 }
 

@@ -32,10 +32,10 @@ const FORMATS: [(&str, Label); 13] = [
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Preview {
-    pub(crate) created: u64,
+    pub(crate) created: usize,
     /// Existing tokens whose seed would be replaced.
-    pub(crate) replaced: u64,
-    pub(crate) unchanged: u64,
+    pub(crate) replaced: usize,
+    pub(crate) unchanged: usize,
     pub(crate) line_errors: Vec<(usize, ImportProblem)>,
     pub(crate) sample: Vec<PreviewRow>,
     pub(crate) has_owners: bool,
@@ -111,8 +111,7 @@ impl Upload<'_> {
 
     fn summary(&self, preview: &Preview) -> Html {
         let Preview { created, replaced, unchanged, line_errors: errors, .. } = preview;
-        let (to_import, skipped) =
-            (created + replaced, to_u64(errors.len() + preview.notes.unlisted.total()));
+        let (to_import, skipped) = (created + replaced, errors.len() + preview.notes.unlisted.total());
         let parts = [
             (*created, say!(self.ctx.language, import_count_new, count = *created)),
             (*replaced, say!(self.ctx.language, import_count_existing_seed_or, count = *replaced)),
@@ -188,10 +187,6 @@ impl Upload<'_> {
             }
         }
     }
-}
-
-pub(super) fn to_u64(length: usize) -> u64 {
-    u64::try_from(length).unwrap_or(u64::MAX)
 }
 
 fn drop_zone(language: Language) -> Html {
@@ -301,12 +296,12 @@ fn samples(language: Language, samples: &[PreviewRow]) -> Html {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ImportResult {
-    pub(crate) created: u64,
-    pub(crate) replaced: u64,
-    pub(crate) unchanged: u64,
+    pub(crate) created: usize,
+    pub(crate) replaced: usize,
+    pub(crate) unchanged: usize,
     /// Line numbers of the first few skipped lines.
-    pub(crate) skipped_lines: Vec<u64>,
-    pub(crate) skipped: u64,
+    pub(crate) skipped_lines: Vec<usize>,
+    pub(crate) skipped: usize,
 }
 
 impl ImportResult {
@@ -322,7 +317,7 @@ impl ImportResult {
         }
         if self.skipped > 0 {
             let lines: Vec<String> = self.skipped_lines.iter().map(ToString::to_string).collect();
-            let more = if self.skipped > to_u64(lines.len()) { " …" } else { "" };
+            let more = if self.skipped > lines.len() { " …" } else { "" };
             text.push(say!(
                 language,
                 import_count_skipped_line_lines,

@@ -62,7 +62,7 @@ pub(super) async fn store_pin(call: &Call, serial: &str, pin: SecretText) -> Res
 
 /// Checks a code. An invalid code is returned as an error for the form to display.
 pub(crate) async fn test_code(call: &mut Call, serial: &str) -> Result<(), Failure> {
-    let otp = call.params.take_secret("code").unwrap_or_else(|| SecretText::from(""));
+    let otp = call.params.take_secret("code").unwrap_or_default();
     let language = call.page_request.language;
     let problem =
         match call.run_as_action("admin/getSerialByOtp", TestOtp { serial: serial.into(), otp }).await? {
@@ -75,7 +75,7 @@ pub(crate) async fn test_code(call: &mut Call, serial: &str) -> Result<(), Failu
 }
 
 pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<(), Failure> {
-    let mut otp = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
+    let mut otp = |name| call.params.take_secret(name).unwrap_or_default();
     let (otp1, otp2) = (otp("otp1"), otp("otp2"));
     let request = Resync { selection: Selection::serial(serial), otp1, otp2, challenges: None };
     match call.run_as_action("admin/resync", request).await? {
