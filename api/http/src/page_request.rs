@@ -120,11 +120,6 @@ impl PageRequest {
         self.zone.as_ref().unwrap_or(&configuration.time_zone).clone()
     }
 
-    /// Redirects to the sign-in page, which then sends the user back to the current page.
-    pub fn redirect_to_login(&self) -> Reply {
-        self.redirect_via("login")
-    }
-
     /// Returns the home page of the area. That of OpenID Connect refers the user to their application.
     pub const fn home(&self) -> &'static str {
         match self.area {

@@ -218,7 +218,7 @@ async fn handle(
 
 async fn deny(call: &Call, endpoint: &Endpoint, denied: AccessError, errors: HttpErrors<'_>) -> Reply {
     if endpoint.is_page && matches!(denied, AccessError::NotAuthenticated) {
-        return call.page_request.redirect_to_login();
+        return call.page_request.redirect_via("login");
     }
     let audit = FailureContext::capture(call, endpoint);
     match admin_auth::deny(call, denied, errors).await {

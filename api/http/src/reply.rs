@@ -277,11 +277,6 @@ pub fn value<V: Serialize>(value: V) -> Reply {
     success(value, 1, NO_DETAIL)
 }
 
-/// Like [`value`], for endpoints whose value reports a missing object. `parameter` names the object.
-pub fn value_or_not_found<V: Serialize>(result: V, is_found: bool, object: &str, parameter: &str) -> Reply {
-    value(result).not_found_unless(is_found, object, parameter)
-}
-
 impl Reply {
     /// Marks a success envelope that reports a missing object. `parameter` names the object.
     #[must_use]
@@ -294,17 +289,8 @@ impl Reply {
     }
 }
 
-/// Like [`value`], for a value that contains a potentially long list.
-pub fn list<V: Serialize + Send + 'static>(should_stream: bool, value: V) -> Reply {
-    list_with_warnings(should_stream, value, Vec::new())
-}
-
-/// Like [`list`], for a list that may be incomplete.
-pub fn list_with_warnings<V: Serialize + Send + 'static>(
-    should_stream: bool,
-    value: V,
-    warnings: Vec<String>,
-) -> Reply {
+/// Like [`value`], for a value that contains a potentially long list. `warnings` say why it may be incomplete.
+pub fn list<V: Serialize + Send + 'static>(should_stream: bool, value: V, warnings: Vec<String>) -> Reply {
     Reply::from_writer(JSON, should_stream, move |out| {
         json::write_pretty(out, &Envelope::new(Success { status: true, value }, 1, Warnings::new(warnings)))
     })

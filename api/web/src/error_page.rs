@@ -27,7 +27,7 @@ fn refusal_page(
         Refusal::NoSession | Refusal::StepUpRequired if page_request.area == Area::Oidc => {
             (ErrorKind::Forbidden, StatusCode::FORBIDDEN)
         }
-        Refusal::NoSession => return page_request.redirect_to_login().outcome(ReplyOutcome::Refused),
+        Refusal::NoSession => return page_request.redirect_via("login").outcome(ReplyOutcome::Refused),
         Refusal::StepUpRequired => {
             return page_request.redirect_via("confirm").outcome(ReplyOutcome::Refused);
         }

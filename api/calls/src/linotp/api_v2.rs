@@ -247,7 +247,7 @@ pub(crate) async fn resolver_users(call: Call) -> Result<Reply, Failure> {
         total_records: total,
         page_records: LazyList::with_permits(users.map(|user| User::new(&user)), list.into_permits()),
     };
-    Ok(reply::list(is_long, found))
+    Ok(reply::list(is_long, found, Vec::new()))
 }
 
 pub(crate) const RESOLVER_USER: Doc = Doc::new("Shows a user from a resolver.", &[value::<User>()])

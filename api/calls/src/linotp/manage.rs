@@ -142,11 +142,7 @@ pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
     let found = list_tokens(&call, show).await?;
     let should_stream = found.rows.should_stream;
     let rows = found.rows.map_lazily(|token| Row { id: token.serial.to_string(), cell: cells(token) });
-    Ok(reply::list_with_warnings(
-        should_stream,
-        Table { page: found.page, total: found.tokens, rows },
-        found.warnings,
-    ))
+    Ok(reply::list(should_stream, Table { page: found.page, total: found.tokens, rows }, found.warnings))
 }
 
 fn cells(token: TokenRow) -> Cells {
@@ -225,7 +221,7 @@ pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
     let total = u64::try_from(users.len()).unwrap_or(u64::MAX);
     let (is_long, users) = paginate(users, (grid.page - 1).saturating_mul(grid.size), grid.size);
     let rows = LazyList::with_permits(users.map(|user| row(&user)), list.into_permits());
-    Ok(reply::list_with_warnings(is_long, Table { page: grid.page, total, rows }, warnings))
+    Ok(reply::list(is_long, Table { page: grid.page, total, rows }, warnings))
 }
 
 fn cell(user: &ListedUser, column: &str) -> String {

@@ -77,5 +77,5 @@ pub(crate) async fn list_keys(call: Call, _: ListApiKeys) -> Result<Vec<proto::A
 
 pub(crate) async fn revoke_key(call: Call, request: proto::RevokeApiKey) -> Result<Reply, Failure> {
     let is_found = call.run(request).await?;
-    Ok(reply::value_or_not_found(is_found, is_found, "API key", "name"))
+    Ok(reply::value(is_found).not_found_unless(is_found, "API key", "name"))
 }

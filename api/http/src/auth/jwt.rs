@@ -113,18 +113,8 @@ pub(crate) const PASSWORD: &str = "password";
 /// Token type for a plugin's service account.
 pub(crate) const PRIVACYIDEA_PLUGIN: &str = "plugin";
 
-/// Verifies a session token's signature, type and validity period.
-pub(crate) fn verify(token: &str, key: &[u8], now: u64) -> Result<Claims, InvalidToken> {
-    verify_token_of_kind(token, key, now, ACCESS_TOKEN_TYPE)
-}
-
-/// Like [`verify`], for any token type.
-pub(crate) fn verify_token_of_kind(
-    token: &str,
-    key: &[u8],
-    now: u64,
-    kind: &str,
-) -> Result<Claims, InvalidToken> {
+/// Verifies a token's signature, type and validity period.
+pub(crate) fn verify(token: &str, key: &[u8], now: u64, kind: &str) -> Result<Claims, InvalidToken> {
     let claims: Claims = serde_json::from_slice(&verified_payload(token, key)?).map_err(|_| InvalidToken)?;
     // When the leader changes, cluster time may jump backwards by as much as the clock skew between nodes. Therefore
     // accept tokens whose `nbf` is up to `MAX_CLOCK_SKEW_SECS` in the future.
@@ -141,6 +131,10 @@ mod tests {
     use super::*;
 
     const KEY: &[u8] = b"0123456789abcdef0123456789abcdef";
+
+    fn verify(token: &str, key: &[u8], now: u64) -> Result<Claims, InvalidToken> {
+        super::verify(token, key, now, ACCESS_TOKEN_TYPE)
+    }
 
     /// Generated with Python's `hmac`, `hashlib` and `base64`:
     /// `h = b64(b'{"alg":"HS256","typ":"JWT"}'); p = b64(claims); h.p.b64(hmac.new(key, h.p, sha256).digest())`.

@@ -174,7 +174,7 @@ impl ScopedToken {
         now: UnixMillis,
     ) -> Result<Claims, InvalidToken> {
         let key = key(state, keyring).ok_or(InvalidToken)?;
-        let claims = jwt::verify_token_of_kind(proof, &key, now.seconds(), self.kind)?;
+        let claims = jwt::verify(proof, &key, now.seconds(), self.kind)?;
         claims.has_standing(state, keyring, &key).then_some(claims).ok_or(InvalidToken)
     }
 }
@@ -255,7 +255,7 @@ impl RequestCredentials<'_> {
         key: &[u8],
         now: UnixMillis,
     ) -> Result<Claims, InvalidToken> {
-        let claims = jwt::verify(token, key, now.seconds())?;
+        let claims = jwt::verify(token, key, now.seconds(), jwt::ACCESS_TOKEN_TYPE)?;
         let passes_csrf = matches!(*self.method, Method::GET | Method::HEAD)
             || self.csrf_matches(&claims.csrf, names)
             || self.legacy_id.is_some_and(|id| constant_time_eq(id.as_bytes(), claims.jti.as_bytes()));

@@ -126,7 +126,7 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
         call.params.text("serial").filter(|serial| !serial.is_empty() && !request.selection.has_wildcard());
     let is_synced = call.run(request).await?;
     let exists = |serial: &str| call.shared.node.store().view().record(&Key::Token(serial.into())).is_some();
-    Ok(reply::value_or_not_found(is_synced, is_synced || serial.is_none_or(exists), "token", "serial"))
+    Ok(reply::value(is_synced).not_found_unless(is_synced || serial.is_none_or(exists), "token", "serial"))
 }
 
 fn otp(params: &mut Params, name: &'static str) -> Result<SecretText, Refusal> {

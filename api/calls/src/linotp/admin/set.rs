@@ -57,7 +57,7 @@ pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
         }
     }
     let is_found = members.iter().any(|(_, tokens)| *tokens > 0);
-    Ok(reply::value_or_not_found(Members(members), is_found, "token", parameter))
+    Ok(reply::value(Members(members)).not_found_unless(is_found, "token", parameter))
 }
 
 fn parse_property_changes(params: &Params) -> Result<Vec<TokenProperty>, Refusal> {

@@ -125,7 +125,7 @@ fn json_reply(page: TokenPage<TokenRows>, structured: bool, has_state: bool) -> 
         ResultSet { pages: page.pages, pagesize: page.page_size, tokens: page.tokens, page: page.page };
     let should_stream = page.rows.should_stream;
     let data = page.rows.map_lazily(move |row| Members(json_fields(row, structured, has_state)));
-    reply::list_with_warnings(should_stream, Listing { data, resultset }, page.warnings)
+    reply::list(should_stream, Listing { data, resultset }, page.warnings)
 }
 
 fn csv_reply(page: TokenPage<TokenRows>) -> Reply {

@@ -255,7 +255,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         total_records: found.tokens,
         page_records: found.rows.map_lazily(Token::new),
     };
-    Ok(reply::list_with_warnings(should_stream, list, found.warnings))
+    Ok(reply::list(should_stream, list, found.warnings))
 }
 
 pub(crate) const GET: Doc = Doc::new("Shows a token.", &[value::<Token>(), value::<EmptyObject>()])

@@ -178,13 +178,9 @@ pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
     let entries =
         deleted.iter().flat_map(|name| FIELDS.map(|field| (format!("linotp.Policy.{name}.{field}"), true)));
     let result = Members(vec![("result".to_owned(), Members(entries.collect()))]);
-    Ok(reply::value_or_not_found(
-        Members(vec![("delPolicy".to_owned(), result)]),
-        !deleted.is_empty(),
-        "policy",
-        "name",
-    )
-    .with_warnings(lockout.into_iter().chain(conditions).collect()))
+    Ok(reply::value(Members(vec![("delPolicy".to_owned(), result)]))
+        .not_found_unless(!deleted.is_empty(), "policy", "name")
+        .with_warnings(lockout.into_iter().chain(conditions).collect()))
 }
 
 fn filter(params: &Params) -> GetPolicy {

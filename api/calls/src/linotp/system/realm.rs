@@ -100,12 +100,8 @@ pub(crate) const DEL_REALM: Doc = Doc::new("Removes a realm.", &[value::<DelReal
 
 pub(crate) async fn del_realm(call: Call) -> Result<Reply, Failure> {
     let result = call.run(DelRealm { realm: call.params.get_owned("realm") }).await?;
-    Ok(reply::value_or_not_found(
-        DelRealmResponse { del_realm: DelRealmResult { result } },
-        result,
-        "realm",
-        "realm",
-    ))
+    let response = DelRealmResponse { del_realm: DelRealmResult { result } };
+    Ok(reply::value(response).not_found_unless(result, "realm", "realm"))
 }
 
 pub(crate) const CHANGE_ALIASES: Doc =
@@ -138,7 +134,7 @@ pub(crate) async fn set_default_realm(mut call: Call) -> Result<Reply, Failure> 
     let realm = call.params.get_owned("realm");
     let clears = realm.as_ref().is_none_or(|name| name.trim().is_empty());
     let is_set = call.run(SetDefaultRealm { realm }).await?;
-    Ok(reply::value_or_not_found(is_set, is_set || clears, "realm", "realm"))
+    Ok(reply::value(is_set).not_found_unless(is_set || clears, "realm", "realm"))
 }
 
 #[cfg(test)]

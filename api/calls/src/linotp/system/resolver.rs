@@ -138,12 +138,8 @@ pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
         Some(view) => render(view),
         None => {
             let resolver = name.unwrap_or_default();
-            reply::value_or_not_found(
-                MissingResolver { kind: None, data: BTreeMap::new(), resolver },
-                false,
-                "resolver",
-                "resolver",
-            )
+            let missing = MissingResolver { kind: None, data: BTreeMap::new(), resolver };
+            reply::value(missing).not_found_unless(false, "resolver", "resolver")
         }
     })
 }
@@ -168,7 +164,7 @@ pub(crate) async fn del_resolver(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let request = DelResolver { resolver: call.params.get_owned("resolver") };
     let is_found = call.run(checked(&call.params, request)?).await?;
-    Ok(reply::value_or_not_found(is_found, is_found, "resolver", "resolver"))
+    Ok(reply::value(is_found).not_found_unless(is_found, "resolver", "resolver"))
 }
 
 #[cfg(test)]

@@ -111,13 +111,13 @@ fn cluster_specific_cookie_is_read_first_unless_its_session_has_ended() {
 #[test]
 fn sessions_are_renewed_only_near_expiry() {
     let issued = issue("admin", LIFETIME);
-    let claims = jwt::verify(&issued.token, KEY, NOW.seconds()).unwrap();
+    let claims = jwt::verify(&issued.token, KEY, NOW.seconds(), jwt::ACCESS_TOKEN_TYPE).unwrap();
     assert_eq!(claims.exp, Some(1_001_800));
     assert!(!claims.needs_renewal(NOW.plus_seconds(1500), LIFETIME));
     assert!(claims.needs_renewal(NOW.plus_seconds(1501), LIFETIME));
     assert!(!claims.needs_renewal(NOW.plus_seconds(1799), Lifetime { refresh: 0, ..LIFETIME }));
     let non_expiring = issue("admin", Lifetime { expires: 0, ..LIFETIME });
-    let claims = jwt::verify(&non_expiring.token, KEY, NOW.seconds()).unwrap();
+    let claims = jwt::verify(&non_expiring.token, KEY, NOW.seconds(), jwt::ACCESS_TOKEN_TYPE).unwrap();
     assert!(claims.exp.is_none() && !claims.needs_renewal(NOW.plus_seconds(1 << 40), LIFETIME));
 }
 
