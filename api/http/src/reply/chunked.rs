@@ -1,7 +1,7 @@
 //! Replies that are generated while they are sent: chunks from a blocking writer, the batches that feed such a writer,
 //! and progress as newline-delimited JSON.
 
-use std::io;
+use std::io::{self, BufWriter};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -59,9 +59,9 @@ where
     // The writer thread blocks only on this channel, so it exits as soon as the receiving task ends.
     let (chunk_sender, mut chunk_rx) = channel::<Bytes>(1);
     let writer_task = spawn_blocking(move || {
-        let mut writer = ChunkWriter { chunks: chunk_sender, buffer: Vec::with_capacity(CHUNK_BYTES) };
+        let mut writer = BufWriter::with_capacity(CHUNK_BYTES, ChunkWriter(chunk_sender));
         write(&mut writer)?;
-        writer.send_chunk()
+        io::Write::flush(&mut writer)
     });
     let forward = async move {
         let deadline = Instant::now() + REPLY_TIMEOUT;
@@ -92,25 +92,12 @@ impl ChunkSender {
     }
 }
 
-/// Splits written data into chunks.
-struct ChunkWriter {
-    chunks: Sender<Bytes>,
-    buffer: Vec<u8>,
-}
-
-impl ChunkWriter {
-    fn send_chunk(&mut self) -> io::Result<()> {
-        let chunk = std::mem::replace(&mut self.buffer, Vec::with_capacity(CHUNK_BYTES));
-        self.chunks.blocking_send(chunk.into()).map_err(|_| io::ErrorKind::BrokenPipe.into())
-    }
-}
+/// Sends each write as a chunk.
+struct ChunkWriter(Sender<Bytes>);
 
 impl io::Write for ChunkWriter {
     fn write(&mut self, text: &[u8]) -> io::Result<usize> {
-        if self.buffer.len().saturating_add(text.len()) > CHUNK_BYTES {
-            self.send_chunk()?;
-        }
-        self.buffer.extend_from_slice(text);
+        self.0.blocking_send(Bytes::copy_from_slice(text)).map_err(|_| io::ErrorKind::BrokenPipe)?;
         Ok(text.len())
     }
 
@@ -122,16 +109,18 @@ impl io::Write for ChunkWriter {
 /// The sending half. Waits until the writer has taken the previous batch.
 pub struct BatchSender<T>(Sender<Option<Vec<T>>>);
 
-/// A blocking iterator over the items. Ends with an error if the sender is dropped without calling `finish`.
-pub struct Batches<T> {
-    batches: Receiver<Option<Vec<T>>>,
-    next: std::vec::IntoIter<T>,
-    has_ended: bool,
-}
-
-pub fn batches<T>() -> (BatchSender<T>, Batches<T>) {
-    let (sender, batches) = channel(1);
-    (BatchSender(sender), Batches { batches, next: Vec::new().into_iter(), has_ended: false })
+/// Returns a sender and a blocking iterator over its items, which ends with an error unless the sender calls `finish`.
+pub fn batches<T>() -> (BatchSender<T>, impl Iterator<Item = io::Result<T>>) {
+    let (sender, receiver) = channel::<Option<Vec<T>>>(1);
+    let mut receiver = Some(receiver);
+    let batches = std::iter::from_fn(move || -> Option<Vec<io::Result<T>>> {
+        let Some(batch) = receiver.as_mut()?.blocking_recv() else {
+            receiver = None;
+            return Some(vec![Err(io::Error::other("failed to produce the remaining items"))]);
+        };
+        Some(batch?.into_iter().map(Ok).collect())
+    });
+    (BatchSender(sender), batches.fuse().flatten())
 }
 
 impl<T: Send> BatchSender<T> {
@@ -143,29 +132,6 @@ impl<T: Send> BatchSender<T> {
     /// Signals the end of the items.
     pub async fn finish(self) {
         let _ = self.0.send(None).await;
-    }
-}
-
-impl<T> Iterator for Batches<T> {
-    type Item = io::Result<T>;
-
-    fn next(&mut self) -> Option<io::Result<T>> {
-        loop {
-            if let Some(item) = self.next.next() {
-                return Some(Ok(item));
-            }
-            if self.has_ended {
-                return None;
-            }
-            match self.batches.blocking_recv() {
-                Some(Some(items)) => self.next = items.into_iter(),
-                Some(None) => self.has_ended = true,
-                None => {
-                    self.has_ended = true;
-                    return Some(Err(io::Error::other("failed to produce the remaining items")));
-                }
-            }
-        }
     }
 }
 

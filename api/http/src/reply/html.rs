@@ -1,7 +1,6 @@
 //! HTML replies: headers for UI pages, and minimal error pages for 400, 404, 405, 413 and `httperror`.
 
 use std::borrow::Cow;
-use std::fmt::Write as _;
 
 use http::StatusCode;
 use http::header::{CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, LOCATION, REFERRER_POLICY, VARY};
@@ -79,11 +78,8 @@ pub fn escape(text: &str) -> Cow<'_, str> {
 }
 
 fn page(status: StatusCode, title: &str, text: &str) -> Reply {
-    let mut body = String::with_capacity(256);
     let (title, text) = (escape(title), escape(text));
-    // Writing to a String cannot fail.
-    let _ = write!(
-        body,
+    let body = format!(
         "<!DOCTYPE html>\n<html lang=\"en\">\n<head><title>{title}</title></head>\n\
          <body><h1>{title}</h1><p>{text}</p></body>\n</html>\n"
     );

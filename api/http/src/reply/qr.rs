@@ -84,9 +84,7 @@ fn svg(text: &str) -> Option<String> {
 /// Returns an SVG data URI, or an empty string if the text is too long.
 pub fn svg_uri(text: &str) -> String {
     let Some(svg) = svg(text) else { return String::new() };
-    let mut uri = String::from("data:image/svg+xml;base64,");
-    BASE64.encode_append(svg.as_bytes(), &mut uri);
-    uri
+    format!("data:image/svg+xml;base64,{}", BASE64.encode(svg.as_bytes()))
 }
 
 /// Returns an `<img>` element with an inline QR code, or an empty string if the text is too long.
