@@ -185,6 +185,11 @@ impl Call {
         self.path.iter().find(|(known, _)| known == name).map_or("", |(_, text)| text)
     }
 
+    /// Converts the parameters' names to lower case, for the endpoints at which LinOTP ignores case.
+    pub fn lowercase_params(&mut self) {
+        self.params = std::mem::take(&mut self.params).lowercased();
+    }
+
     /// Returns the user selected by the parameters.
     pub fn user(&self) -> UserParams {
         user_params(&self.params)

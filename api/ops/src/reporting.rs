@@ -51,7 +51,7 @@ pub async fn visible_reports(
     let is_visible = move |number, report: &ReportRowV1| {
         allowed.iter().any(|realm| realm.as_str() == &*report.realm) && !is_deleted(&deleted, number, report)
     };
-    Ok((realms, reports.with_filter(is_visible)))
+    Ok((realms, Reports { filter: Box::new(is_visible), ..reports }))
 }
 
 fn is_deleted(watermarks: &DeletionWatermarks, number: u64, report: &ReportRowV1) -> bool {
@@ -104,10 +104,6 @@ impl Reports {
         let query = Query { kind: RowKind::Report, conditions, ..Query::default() };
         let (found, permits) = audit_log.list(query).await.map_err(read_failure)?;
         Ok(Self { audit_log, row_numbers: found.row_numbers, filter: Box::new(|_, _| true), permits })
-    }
-
-    pub fn with_filter(self, predicate: impl Fn(u64, &ReportRowV1) -> bool + Send + Sync + 'static) -> Self {
-        Self { filter: Box::new(predicate), ..self }
     }
 
     /// Calls `visit` with each report and its row number.

@@ -97,11 +97,9 @@ async fn run(
     alternative: Option<SecretText>,
 ) -> Result<Result<PrivacyideaVerdict, Reply>, Failure> {
     let decide = async |request, alternative| match call.run(EitherReading { request, alternative }).await {
-        Err(Failure::Refused { refusal, .. }) => Ok(if let Some(reply) = reused_key(&refusal) {
-            Err(reply)
-        } else {
-            Ok(PrivacyideaVerdict::default())
-        }),
+        Err(Failure::Refused { refusal, .. }) => {
+            Ok(reused_key(&refusal).map_or_else(|| Ok(PrivacyideaVerdict::default()), Err))
+        }
         decided => decided.map(Ok),
     };
     let first = decide(request, alternative).await?;

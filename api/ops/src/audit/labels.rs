@@ -118,12 +118,10 @@ pub fn actions_matching(text: &str) -> Vec<String> {
 /// Returns the failure reasons whose label matches `text` in either language.
 #[must_use]
 pub fn reasons_matching(text: &str) -> Vec<FailureReason> {
-    let matches = |language, reason| matches_word_start(text, reason_label(language, reason));
-    FailureReason::ALL
-        .iter()
-        .filter(|reason| matches(Language::En, **reason) || matches(Language::De, **reason))
-        .copied()
-        .collect()
+    let matches = |reason: &FailureReason| {
+        Language::ALL.iter().any(|language| matches_word_start(text, reason_label(*language, *reason)))
+    };
+    FailureReason::ALL.iter().copied().filter(matches).collect()
 }
 
 /// Returns true if `text` occurs at the start of a word in `label`.

@@ -57,9 +57,6 @@ impl LoginFilter {
     }
 
     pub(super) fn narrow(&self, query: Query) -> Query {
-        let globs = |column, texts: &[String]| {
-            Filter::matching(column, texts.iter().map(|text| Pattern::glob(text)).collect())
-        };
         let logins = LoginResult::filter(|result| match (self.outcome, result) {
             (LoginOutcome::Rejected(None), LoginResult::Rejected(_)) => true,
             (outcome, _) => result.outcome() == Some(outcome),
@@ -70,7 +67,8 @@ impl LoginFilter {
             let as_word = |realm: &String| {
                 [realm.clone(), format!("{realm} *"), format!("* {realm}"), format!("* {realm} *")]
             };
-            all.push(globs(Column::Realm, &self.realms.iter().flat_map(as_word).collect::<Vec<_>>()));
+            let patterns = self.realms.iter().flat_map(as_word).map(|text| Pattern::glob(&text));
+            all.push(Filter::matching(Column::Realm, patterns.collect()));
         }
         let start = query.time_range.start.max(self.since.unwrap_or_default());
         let end = query.time_range.end.min(self.before.unwrap_or(UnixMillis(u64::MAX)));

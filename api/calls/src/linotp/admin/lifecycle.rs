@@ -118,8 +118,8 @@ pub(crate) const RESYNC: Doc = Doc::new("Resyncs tokens using two consecutive OT
     );
 
 pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
-    let otp1 = otp(&mut call.params, "otp1")?;
-    let otp2 = otp(&mut call.params, "otp2")?;
+    let mut otp = |name| call.params.take_secret(name).ok_or(Refusal::MissingParameter(name));
+    let (otp1, otp2) = (otp("otp1")?, otp("otp2")?);
     let challenges = call.params.get_owned("challenge1").zip(call.params.get_owned("challenge2"));
     let request = Resync { selection: call.selection(), otp1, otp2, challenges };
     let serial =
@@ -127,10 +127,6 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     let is_synced = call.run(request).await?;
     let exists = |serial: &str| call.shared.node.store().view().record(&Key::Token(serial.into())).is_some();
     Ok(reply::value(is_synced).not_found_unless(is_synced || serial.is_none_or(exists), "token", "serial"))
-}
-
-fn otp(params: &mut Params, name: &'static str) -> Result<SecretText, Refusal> {
-    params.take_secret(name).ok_or(Refusal::MissingParameter(name))
 }
 
 pub(crate) const UNPAIR: Doc =

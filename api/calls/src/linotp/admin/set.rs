@@ -42,7 +42,7 @@ pub(crate) const SET: Doc = Doc::new("Changes token properties.", &[value::<Memb
     );
 
 pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
-    call.params = std::mem::take(&mut call.params).lowercased();
+    call.lowercase_params();
     let changes = parse_property_changes(&call.params)?;
     let parameter = if call.params.has("serial") { "serial" } else { "user" };
     let parts = call
@@ -76,7 +76,7 @@ const CARD_PINS: &[Param] = &[
 ];
 
 pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
-    call.params = std::mem::take(&mut call.params).lowercased();
+    call.lowercase_params();
     let pins = CardPins {
         user: call.params.take_secret("userpin"),
         security_officer_pin: call.params.take_secret("sopin"),
@@ -105,7 +105,7 @@ pub(crate) const SET_VALIDITY: Doc =
 
 /// Replies with the serials from the request. Error replies use `id` 0.
 pub(crate) async fn set_validity(mut call: Call) -> Result<Reply, Failure> {
-    call.params = std::mem::take(&mut call.params).lowercased();
+    call.lowercase_params();
     let serials = call.params.list("tokens");
     let parameters = param_map(&call.params);
     call.run(SetValidity { serials: serials.clone(), parameters }).await.map_err(Failure::with_zero_id)?;

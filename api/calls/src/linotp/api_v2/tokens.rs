@@ -4,6 +4,7 @@ use serde_json::Map;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::record::InfoValue;
+use tessera_core::record::token_info;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::validity_date::parse_validity;
 
@@ -130,10 +131,7 @@ impl Token {
     fn new(row: TokenRow) -> Self {
         let info: Map<String, Value> = row.info.to_json_object();
         let info_value = |key: &str| info.get(key).cloned().unwrap_or_default();
-        let date = |key: &str| match row.info.0.get(key) {
-            Some(InfoValue::Text(text)) => parse_validity(text).map(iso_8601),
-            Some(InfoValue::Integer(_) | InfoValue::Json(_)) | None => None,
-        };
+        let date = |key: &str| token_info::text(&row.info.0, key).and_then(parse_validity).map(iso_8601);
         let owner = row.owner.as_ref().map(|owner| UserInfo {
             user_id: owner.user_id.to_string(),
             username: row.user.username.clone(),

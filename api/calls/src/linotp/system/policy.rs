@@ -86,10 +86,6 @@ fn policies_by_name(policies: &[Arc<Policy>]) -> Members<PolicyResponse<'_>> {
     )
 }
 
-fn lowercase_params(call: &mut Call) {
-    call.params = std::mem::take(&mut call.params).lowercased();
-}
-
 fn raw_param(params: &Params, name: &str) -> Option<String> {
     params.text(name).map(str::to_owned)
 }
@@ -209,7 +205,7 @@ pub(crate) const GET_POLICY_FILE: Doc =
     GET_POLICY.with_params(&[FILTER, &[path_param("file", "not used")], GET_OPTIONS]);
 
 pub(crate) async fn get_policy(mut call: Call) -> Result<Reply, Failure> {
-    lowercase_params(&mut call);
+    call.lowercase_params();
     let request = GetPolicy {
         action: call.params.get_owned("action"),
         user: call.params.get_owned("user"),
@@ -274,12 +270,11 @@ pub(crate) const POLICIES_FLEXI: Doc =
         .differs_from_linotp("`sortname` is optional.");
 
 pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
-    lowercase_params(&mut call);
+    call.lowercase_params();
     let params = &call.params;
     let sort_by = SortBy::parse(params.non_empty("sortname"))?;
-    let number = |name: &str| -> Result<Option<usize>, Refusal> { params.number(name) };
-    let page = number("page")?.unwrap_or(1).max(1);
-    let size = number("rp")?.unwrap_or(0);
+    let page = params.number::<usize>("page")?.unwrap_or(1).max(1);
+    let size = params.number::<usize>("rp")?.unwrap_or(0);
     let descending = params.equals("sortorder", "desc");
     let policies = call.run(ListPolicies { filter: filter(params), sort_by, descending }).await?;
     let first = if size == 0 { 0 } else { (page - 1).saturating_mul(size) };
@@ -302,7 +297,7 @@ pub(crate) const CHECK_POLICY: Doc =
         .notes("Send all five parameters, even if they are empty.");
 
 pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
-    lowercase_params(&mut call);
+    call.lowercase_params();
     let params = &call.params;
     let request = CheckPolicy {
         user: raw_param(params, "user"),
@@ -368,7 +363,7 @@ pub(crate) const EXPLAIN_POLICY: Doc = Doc::new(
 
 /// This endpoint is a Tessera extension; LinOTP does not have it.
 pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
-    lowercase_params(&mut call);
+    call.lowercase_params();
     let params = &call.params;
     let request = ExplainPolicy {
         scope: params.get_owned("scope"),
@@ -415,22 +410,18 @@ pub(crate) const GET_POLICY_DEF: Doc = Doc::new("Lists the available actions.", 
     .with_params(&[&[optional("scope", Text, "filter by scope")]]);
 
 pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
-    lowercase_params(&mut call);
+    call.lowercase_params();
     let scope = call.params.get_owned("scope");
     let has_scope = scope.is_some();
     let scopes = call.run(GetPolicyDef { scope }).await?;
     let actions = |list: &[&'static Definition]| {
         Members(list.iter().map(|found| (found.name.to_owned(), definition_json(found))).collect())
     };
-    let mut by_scope: Vec<(String, Members<Value>)> =
-        scopes.iter().map(|(scope, list)| (scope.name().to_owned(), actions(list))).collect();
-    match (has_scope, by_scope.pop()) {
-        (true, Some((_, actions))) => Ok(reply::value(actions)),
-        (_, last) => {
-            by_scope.extend(last);
-            Ok(reply::value(Members(by_scope)))
-        }
+    let mut by_scope = scopes.iter().map(|(scope, list)| (scope.name().to_owned(), actions(list)));
+    if has_scope && let Some((_, actions)) = by_scope.next_back() {
+        return Ok(reply::value(actions));
     }
+    Ok(reply::value(Members(by_scope.collect())))
 }
 
 pub(crate) const IMPORT_POLICY: Doc = Doc::new(

@@ -130,7 +130,7 @@ pub(crate) const SET_DEFAULT_REALM: Doc = Doc::new("Sets or clears the default r
     .with_params(&[&[optional("realm", Text, "realm name")]]);
 
 pub(crate) async fn set_default_realm(mut call: Call) -> Result<Reply, Failure> {
-    call.params = std::mem::take(&mut call.params).lowercased();
+    call.lowercase_params();
     let realm = call.params.get_owned("realm");
     let clears = realm.as_ref().is_none_or(|name| name.trim().is_empty());
     let is_set = call.run(SetDefaultRealm { realm }).await?;

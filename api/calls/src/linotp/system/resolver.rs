@@ -131,7 +131,7 @@ pub(crate) const GET_RESOLVER: Doc =
         .differs_from_linotp("Passwords are returned empty instead of encrypted.");
 
 pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
-    call.params = std::mem::take(&mut call.params).lowercased();
+    call.lowercase_params();
     let name = call.params.text("resolver").map(str::to_owned);
     let found = call.run(GetResolver { resolver: name.clone() }).await?;
     Ok(match found {
@@ -161,7 +161,7 @@ pub(crate) const DEL_RESOLVER: Doc =
     Doc::new("Removes a resolver.", &[value::<bool>()]).with_params(&[&[RESOLVER, STRICT]]);
 
 pub(crate) async fn del_resolver(mut call: Call) -> Result<Reply, Failure> {
-    call.params = std::mem::take(&mut call.params).lowercased();
+    call.lowercase_params();
     let request = DelResolver { resolver: call.params.get_owned("resolver") };
     let is_found = call.run(checked(&call.params, request)?).await?;
     Ok(reply::value(is_found).not_found_unless(is_found, "resolver", "resolver"))

@@ -84,7 +84,7 @@ pub(crate) const SETUP_SECURITY_MODULE: Doc =
         );
 
 pub(crate) async fn setup_security_module(mut call: Call) -> Result<Reply, Failure> {
-    call.params = std::mem::take(&mut call.params).lowercased();
+    call.lowercase_params();
     let module = call.params.get_owned("hsm_id");
     let is_unlock = module.is_some();
     let active = call.shared.node.key_wrap_method().map_or(MODULE_NAME, WrapMethod::name);

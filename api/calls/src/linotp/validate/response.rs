@@ -70,14 +70,6 @@ impl<'a> From<&'a ChallengedToken> for Challenge<'a> {
     }
 }
 
-#[derive(Serialize)]
-struct Challenges<'a> {
-    challenges: BTreeMap<&'a str, Challenge<'a>>,
-    transactionid: &'a str,
-    transaction_id: &'a str,
-    message: &'static str,
-}
-
 /// The challenge, plus the audit log's failure reason if a policy exposes it.
 #[derive(Serialize)]
 struct CheckDetail<'a> {
@@ -85,11 +77,6 @@ struct CheckDetail<'a> {
     challenge: IssuedChallenges<'a>,
     #[serde(flatten)]
     failure: Members<detail::Member>,
-}
-
-#[derive(Serialize)]
-struct AuthInfo<'a> {
-    auth_info: &'a [(String, u32)],
 }
 
 pub(super) fn prompt(challenge: &ChallengeReply) -> (&str, &str) {
@@ -163,12 +150,10 @@ fn render_with_detail<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrO
                 .unwrap_or_else(|| render_challenge(value, challenge, verdict)),
         );
     }
-    match detail::from_verdict(verdict) {
-        Some(members) => Some(reply::success(value, 0, Some(members))),
-        None => {
-            verdict.auth_info.as_ref().map(|auth_info| reply::success(value, 0, Some(AuthInfo { auth_info })))
-        }
+    if let Some(members) = detail::from_verdict(verdict) {
+        return Some(reply::success(value, 0, Some(members)));
     }
+    verdict.auth_info.as_ref().map(|info| reply::success(value, 0, Some(json!({ "auth_info": info }))))
 }
 
 fn render_challenge<V: Serialize>(value: V, challenge: &ChallengeReply, verdict: &Verdict) -> Reply {
@@ -181,7 +166,12 @@ fn render_challenge<V: Serialize>(value: V, challenge: &ChallengeReply, verdict:
 #[serde(untagged)]
 enum IssuedChallenges<'a> {
     One(Challenge<'a>),
-    Several(Challenges<'a>),
+    Several {
+        challenges: BTreeMap<&'a str, Challenge<'a>>,
+        transactionid: &'a str,
+        transaction_id: &'a str,
+        message: &'static str,
+    },
 }
 
 impl<'a> From<&'a ChallengeReply> for IssuedChallenges<'a> {
@@ -192,12 +182,12 @@ impl<'a> From<&'a ChallengeReply> for IssuedChallenges<'a> {
                 let challenges =
                     challenges.iter().map(|token| (token.serial.as_str(), token.into())).collect();
                 let id = transaction_id.as_str();
-                Self::Several(Challenges {
+                Self::Several {
                     challenges,
                     transactionid: id,
                     transaction_id: id,
                     message: MULTIPLE_CHALLENGES,
-                })
+                }
             }
         }
     }
