@@ -49,12 +49,12 @@ fn reason(language: Language, status: &PersonStatus) -> String {
 
 #[must_use]
 pub fn match_label(language: Language, matched: Match) -> &'static str {
-    match matched {
-        Match::SameId => language.say(msg::person_certain_same_id),
-        Match::UncheckedId => language.say(msg::person_possible_same_id_resolver),
-        Match::Namesake => language.say(msg::person_possible_same_login_in),
-        Match::Organization => language.say(msg::person_possible_same_login_and),
-        Match::Moved => language.say(msg::person_possible_tokens_moved),
-        Match::Earlier => language.say(msg::person_possible_earlier_account_with),
-    }
+    language.say(match matched {
+        Match::SameId => msg::person_certain_same_id,
+        Match::UncheckedId => msg::person_possible_same_id_resolver,
+        Match::Namesake => msg::person_possible_same_login_in,
+        Match::Organization => msg::person_possible_same_login_and,
+        Match::Moved => msg::person_possible_tokens_moved,
+        Match::Earlier => msg::person_possible_earlier_account_with,
+    })
 }

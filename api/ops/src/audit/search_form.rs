@@ -22,12 +22,12 @@ named_enum! {
 
 impl EventFilter {
     pub const fn label(self, language: Language) -> &'static str {
-        match self {
-            Self::All => language.say(msg::common_all),
-            Self::Refused => language.say(msg::common_rejected),
-            Self::Changes => language.say(msg::audit_changes_by_administrators),
-            Self::Logins => language.say(msg::common_logins),
-        }
+        language.say(match self {
+            Self::All => msg::common_all,
+            Self::Refused => msg::common_rejected,
+            Self::Changes => msg::audit_changes_by_administrators,
+            Self::Logins => msg::common_logins,
+        })
     }
 }
 
@@ -49,13 +49,13 @@ named_enum! {
 
 impl TimeFilter {
     pub const fn label(self, language: Language) -> &'static str {
-        match self {
-            Self::Any => language.say(msg::audit_any_time),
-            Self::Today => language.say(msg::common_today),
-            Self::Week => language.say(msg::common_7_days),
-            Self::Month => language.say(msg::common_30_days),
-            Self::Custom => language.say(msg::audit_custom_range),
-        }
+        language.say(match self {
+            Self::Any => msg::audit_any_time,
+            Self::Today => msg::common_today,
+            Self::Week => msg::common_7_days,
+            Self::Month => msg::common_30_days,
+            Self::Custom => msg::audit_custom_range,
+        })
     }
 }
 

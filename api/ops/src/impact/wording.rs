@@ -84,11 +84,11 @@ fn people(language: Language, count: usize) -> String {
 }
 
 const fn factors(language: Language, count: u8) -> &'static str {
-    match count {
-        0 => language.say(msg::impact_without_any_factor),
-        1 => language.say(msg::impact_with_one_factor),
-        _ => language.say(msg::impact_with_two_factors),
-    }
+    language.say(match count {
+        0 => msg::impact_without_any_factor,
+        1 => msg::impact_with_one_factor,
+        _ => msg::impact_with_two_factors,
+    })
 }
 
 const fn uncertainty(language: Language, cause: Uncertainty) -> &'static str {
