@@ -3,7 +3,6 @@
 use serde_json::Map;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
-use tessera_core::record::InfoValue;
 use tessera_core::record::token_info;
 use tessera_core::time::UnixMillis;
 use tessera_core::time::validity_date::parse_validity;

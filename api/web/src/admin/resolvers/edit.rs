@@ -6,7 +6,6 @@ use tessera_core::configuration::fields::{Field as Spec, FieldType, Presence, Ro
 use tessera_core::decide::impact::DraftChange;
 use tessera_core::decide::users::resolver::{ResolverView, SetResolver, TestResolverDraft};
 use tessera_core::record::Key;
-use tessera_core::user::UserEntry;
 
 use super::fields::{self, FieldValues, fields_of};
 use super::realm_assignment::{self, NameAndRealm};
