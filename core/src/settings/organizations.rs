@@ -21,15 +21,6 @@ pub fn organization_resolver(key: &str) -> Option<&str> {
     key.strip_prefix(PREFIX).filter(|name| *name != LOCAL_ADMIN_RESOLVER)
 }
 
-/// How the organizations of two resolvers compare.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Organizations {
-    Same,
-    Different,
-    /// At least one is not set. Treating that as different would let a newly added resolver bypass the old one's tokens.
-    Unknown,
-}
-
 impl Settings {
     /// Returns the name in lower case. It outlives the resolver, as the resolver's tokens do.
     pub(crate) fn organization(&self, resolver: &ResolverSpec) -> Option<&str> {
@@ -49,18 +40,16 @@ impl Settings {
             .is_some_and(|(one, other)| one != other)
     }
 
-    pub(crate) fn compare_organizations(&self, one: &ResolverSpec, other: &ResolverSpec) -> Organizations {
-        match self.organization(one).zip(self.organization(other)) {
-            Some((one, other)) if one == other => Organizations::Same,
-            Some(_) => Organizations::Different,
-            None => Organizations::Unknown,
-        }
+    /// Returns `None` if either is not set. Treating that as different would let a newly added resolver bypass the old
+    /// one's tokens.
+    pub(crate) fn is_same_organization(&self, one: &ResolverSpec, other: &ResolverSpec) -> Option<bool> {
+        Some(self.organization(one)? == self.organization(other)?)
     }
 
     /// Returns true if two accounts are known to be different people's. A shared ID suggests one directory, so it wins.
     pub(crate) fn separates(&self, one: &Owner, other: &Owner) -> bool {
         one.user_id != other.user_id
-            && self.compare_organizations(&one.resolver, &other.resolver) == Organizations::Different
+            && self.is_same_organization(&one.resolver, &other.resolver) == Some(false)
     }
 
     /// Lists the other organizations if a resolver has left its `previous` one or started a new one, as a typo would do.

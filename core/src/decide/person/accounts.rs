@@ -15,7 +15,6 @@ use crate::decide::directory::{
 use crate::decide::prelude::*;
 use crate::decision::availability::Outage;
 use crate::named_enum;
-use crate::settings::organizations::Organizations;
 
 /// With a login, this is the ID under which its blocks are kept once someone else has the real one. No resolver knows it.
 pub(super) const SET_ASIDE: &str = "former account of ";
@@ -436,9 +435,8 @@ fn shares_named_organization(
     user: &KnownUser,
     resolver: &ResolverSpec,
 ) -> bool {
-    user.owners().any(|own| {
-        configuration.settings.compare_organizations(&own.resolver, resolver) == Organizations::Same
-    })
+    user.owners()
+        .any(|own| configuration.settings.is_same_organization(&own.resolver, resolver) == Some(true))
 }
 
 fn has_tokens(cx: &Context<'_>, account: &Owner) -> bool {

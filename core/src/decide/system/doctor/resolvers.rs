@@ -7,7 +7,7 @@ use crate::decide::prelude::*;
 use crate::decide::users::resolver_overview::GetResolverOverview;
 use crate::record::Parameter;
 use crate::resolver::roster::{Freshness, Roster};
-use crate::settings::organizations::{Organizations, organization_key};
+use crate::settings::organizations::organization_key;
 use crate::user::ResolverName;
 
 /// The values of `UIDTYPE` that select the DN.
@@ -87,7 +87,7 @@ fn check_resolver(cx: &mut Context<'_>, resolver: &ResolverSpec, roster: &Roster
                 && !is_local_admin_resolver(&owner.resolver)
                 // Reusing the login of a user whose tokens are gone is routine.
                 && (owner.resolver != *resolver || matches!(key, Key::TokenTrust(_)))
-                && configuration.settings.compare_organizations(resolver, &owner.resolver) == Organizations::Unknown
+                && configuration.settings.is_same_organization(resolver, &owner.resolver).is_none()
         });
         users += usize::from(!namesakes.is_empty());
         others.extend(namesakes.iter().map(|namesake| namesake.owner.resolver.resolver()));

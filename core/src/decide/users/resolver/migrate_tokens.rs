@@ -18,7 +18,6 @@ use crate::decide::tokens::undo_journal;
 use crate::decision::facts::LongList;
 use crate::policy::catalogue::access;
 use crate::resolver::resolver_name::ResolverRef;
-use crate::settings::organizations::Organizations;
 use crate::user::ResolverName;
 
 /// A moved token takes about this much of the transaction, with its share of the records that follow it.
@@ -180,9 +179,7 @@ impl MoveRequest {
         if from.spec == to.spec {
             return Err(Refusal::Invalid(text!(error_source_and_target_must)).about("to").into());
         }
-        if cx.view.configuration().settings.compare_organizations(&from.spec, &to.spec)
-            == Organizations::Different
-        {
+        if cx.view.configuration().settings.is_same_organization(&from.spec, &to.spec) == Some(false) {
             let text = text!(error_resolvers_differ_in_resolver);
             return Err(Refusal::Conflict(text).about("to").into());
         }
