@@ -86,13 +86,8 @@ impl ActionMap {
 pub fn parse_items(text: &str) -> Result<Vec<(Box<str>, RawValue)>, Text> {
     let mut found = Vec::new();
     for piece in split(text)? {
-        let (key, value) = match piece.equals_sign_position {
-            Some(at) => {
-                let (key, rest) = piece.text.split_at_checked(at).unwrap_or((piece.text, ""));
-                (key.trim(), rest.strip_prefix('=').map(str::trim))
-            }
-            None => (piece.text.trim(), None),
-        };
+        let (key, value) = split_unquoted(piece, '=')?;
+        let (key, value) = (key.trim(), value.map(str::trim));
         if key.is_empty() {
             continue;
         }
@@ -109,42 +104,33 @@ pub fn parse_items(text: &str) -> Result<Vec<(Box<str>, RawValue)>, Text> {
     Ok(found)
 }
 
-/// One comma-separated item of an action field, including surrounding whitespace.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct RawItem<'a> {
-    /// The item without the surrounding commas.
-    pub(super) text: &'a str,
-    /// Offset of the `=` between key and value.
-    pub(super) equals_sign_position: Option<usize>,
+/// Splits at commas outside of quotes. The items keep their surrounding whitespace.
+pub(super) fn split(text: &str) -> Result<Vec<&str>, Text> {
+    let (mut items, mut rest) = (Vec::new(), Some(text));
+    while let Some(text) = rest {
+        let (item, after) = split_unquoted(text, ',')?;
+        items.push(item);
+        rest = after;
+    }
+    Ok(items)
 }
 
-/// Splits at commas outside of quotes.
-pub(super) fn split(text: &str) -> Result<Vec<RawItem<'_>>, Text> {
-    let mut found = Vec::new();
+/// Returns the text before the first `separator` outside of quotes and, if there is one, the text after it.
+fn split_unquoted(text: &str, separator: char) -> Result<(&str, Option<&str>), Text> {
     let mut quote: Option<char> = None;
-    let mut start = 0;
-    let mut equals = None;
-    for (at, c) in text.char_indices() {
-        match (quote, c) {
-            (Some(open), _) if open == c => quote = None,
-            (Some(_), _) => {}
-            (None, '"' | '\'') => quote = Some(c),
-            (None, '=') if equals.is_none() => equals = Some(at - start),
-            (None, ',') => {
-                found.push(RawItem {
-                    text: text.get(start..at).unwrap_or_default(),
-                    equals_sign_position: equals.take(),
-                });
-                start = at + 1;
-            }
-            (None, _) => {}
+    let parts = text.split_once(|c: char| {
+        match quote {
+            Some(open) if open == c => quote = None,
+            None if matches!(c, '"' | '\'') => quote = Some(c),
+            Some(_) | None => {}
         }
+        quote.is_none() && c == separator
+    });
+    match (parts, quote) {
+        (Some((before, after)), _) => Ok((before, Some(after))),
+        (None, Some(open)) => Err(text!(error_unclosed_quote_quote_use, quote = open)),
+        (None, None) => Ok((text, None)),
     }
-    if let Some(open) = quote {
-        return Err(text!(error_unclosed_quote_quote_use, quote = open));
-    }
-    found.push(RawItem { text: text.get(start..).unwrap_or_default(), equals_sign_position: equals });
-    Ok(found)
 }
 
 /// Parses a trimmed value, removing one enclosing pair of quotes.

@@ -10,23 +10,15 @@ use super::set::Policy;
 /// `changed` is the policy being written or deleted, and `others` are all remaining policies.
 pub fn lockout_risk<'a, P: Iterator<Item = &'a Policy>>(
     others: P,
-    changed: &Policy,
+    changed: &'a Policy,
     is_save: bool,
 ) -> Option<Label> {
     let is_system = |policy: &Policy| policy.scope == Some(Scope::System);
-    let mut has_policy = false;
-    let mut has_writer = false;
-    let mut count = |policy: &Policy| {
-        if is_system(policy) && policy.fields.active {
-            has_policy = true;
-            has_writer |= policy.fields.action.split(',').any(|item| matches!(item.trim(), "write" | "*"));
-        }
-    };
-    others.for_each(&mut count);
-    if is_save {
-        count(changed);
-    }
-    if has_policy && !has_writer {
+    let may_write =
+        |policy: &Policy| policy.fields.action.split(',').any(|item| matches!(item.trim(), "write" | "*"));
+    let remaining = others.chain(is_save.then_some(changed));
+    let mut active = remaining.filter(|policy| is_system(policy) && policy.fields.active).peekable();
+    if active.peek().is_some() && !active.any(may_write) {
         return Some(msg::error_no_active_system_policy);
     }
     if !is_system(changed) {

@@ -61,8 +61,8 @@ pub fn to_action_string(
 ) -> Result<String, UnquotableValue> {
     let mut previous_items: Vec<(Entry, &str)> = Vec::new();
     for piece in split(previous).unwrap_or_default() {
-        let entry = entries(scope, piece.text).unwrap_or_default().pop();
-        previous_items.extend(entry.map(|entry| (entry, piece.text.trim())));
+        let entry = entries(scope, piece).unwrap_or_default().pop();
+        previous_items.extend(entry.map(|entry| (entry, piece.trim())));
     }
     let texts = actions.iter().map(|entry| match previous_items.iter().find(|(known, _)| known == entry) {
         Some((_, text)) => Ok((*text).to_owned()),

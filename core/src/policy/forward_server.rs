@@ -196,7 +196,7 @@ fn rewrite<E>(
 ) -> Result<String, ForwardError<E>> {
     let mut fields = Vec::new();
     for piece in split(action)? {
-        let value = parse_items(piece.text)?.into_iter().find_map(|(key, raw)| match raw {
+        let value = parse_items(piece)?.into_iter().find_map(|(key, raw)| match raw {
             RawValue::Text(value) if *key == *FORWARD_SERVER.name => Some(value),
             RawValue::Text(_) | RawValue::On | RawValue::Off => None,
         });
@@ -206,10 +206,10 @@ fn rewrite<E>(
         };
         fields.push(match rewritten {
             Some(urls) => {
-                let space = if piece.text.starts_with(' ') { " " } else { "" };
+                let space = if piece.starts_with(' ') { " " } else { "" };
                 format!("{space}{}={}", FORWARD_SERVER.name, quoted(&urls))
             }
-            None => piece.text.to_owned(),
+            None => piece.to_owned(),
         });
     }
     Ok(fields.join(","))

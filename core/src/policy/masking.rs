@@ -24,7 +24,7 @@ pub(crate) fn mask_actions(actions: &str) -> String {
         Some((key, value)) => format!("{key}={}", mask(value, action_syntax(key.trim()))),
         None => mask(text, Syntax::Text),
     };
-    items.iter().map(|item| mask_item(item.text)).collect::<Vec<_>>().join(",")
+    items.into_iter().map(mask_item).collect::<Vec<_>>().join(",")
 }
 
 /// Returns the policy as administrators see it.
@@ -57,7 +57,7 @@ pub(crate) fn unmask_actions(
         }
         Some(_) | None => Some(text.to_owned()),
     };
-    let restored: Option<Vec<String>> = items.iter().map(|item| restore_item(item.text)).collect();
+    let restored: Option<Vec<String>> = items.into_iter().map(restore_item).collect();
     Ok(restored.ok_or_else(|| secret_required("action"))?.join(","))
 }
 

@@ -13,6 +13,7 @@ use super::{Entry, Field, invalid_field, number};
 use crate::policy::condition::split_negation;
 
 /// A field's name and valid range.
+#[derive(PartialEq, Eq)]
 struct FieldSpec {
     name: &'static str,
     min: u64,
@@ -21,28 +22,28 @@ struct FieldSpec {
     range_description: &'static str,
 }
 
-const WEEKDAY_POSITION: usize = 4;
-const YEAR_POSITION: usize = 5;
 /// The alternative number for Sunday.
 const SUNDAY: u64 = 7;
 
+const WEEKDAY: FieldSpec = FieldSpec {
+    name: "day of the week",
+    min: 0,
+    max: 6,
+    range_description: "must be 0 (Sunday) to 6, or 7 for Sunday",
+};
+const YEAR: FieldSpec = FieldSpec {
+    name: "year",
+    min: 1970,
+    max: 9999,
+    range_description: "must have four digits, such as 2026",
+};
 const FIELD_SPECS: [FieldSpec; 6] = [
     FieldSpec { name: "minute", min: 0, max: 59, range_description: "must be 0 to 59" },
     FieldSpec { name: "hour", min: 0, max: 23, range_description: "must be 0 to 23 (22-6 spans midnight)" },
     FieldSpec { name: "day of the month", min: 1, max: 31, range_description: "must be 1 to 31" },
     FieldSpec { name: "month", min: 1, max: 12, range_description: "must be 1 to 12" },
-    FieldSpec {
-        name: "day of the week",
-        min: 0,
-        max: 6,
-        range_description: "must be 0 (Sunday) to 6, or 7 for Sunday",
-    },
-    FieldSpec {
-        name: "year",
-        min: 1970,
-        max: 9999,
-        range_description: "must have four digits, such as 2026",
-    },
+    WEEKDAY,
+    YEAR,
 ];
 
 /// Within any span of this many years, every date falls on every day of the week.
@@ -78,8 +79,8 @@ fn expand_window(entry: &str) -> Result<Option<String>, Text> {
     let (negated, fields) = split_negation(entry);
     let texts: Vec<&str> = fields.split_whitespace().collect();
     let mut stored = Vec::new();
-    for (position, (unit, text)) in FIELD_SPECS.iter().zip(&texts).enumerate() {
-        stored.push(expand_field(position, unit, text)?);
+    for (unit, text) in FIELD_SPECS.iter().zip(&texts) {
+        stored.push(expand_field(unit, text)?);
     }
     let is_changed = stored.iter().zip(&texts).any(|(stored, text)| stored != text);
     let stored = format!("{}{}", if negated { "-" } else { "" }, stored.join(" "));
@@ -89,7 +90,7 @@ fn expand_window(entry: &str) -> Result<Option<String>, Text> {
     Ok(is_changed.then_some(stored))
 }
 
-fn expand_field(position: usize, unit: &FieldSpec, text: &str) -> Result<String, Text> {
+fn expand_field(unit: &FieldSpec, text: &str) -> Result<String, Text> {
     if text == "*" {
         return Ok(text.to_owned());
     }
@@ -99,10 +100,10 @@ fn expand_field(position: usize, unit: &FieldSpec, text: &str) -> Result<String,
         return if some { Ok(text.to_owned()) } else { Err(unit.out_of_range(&text)) };
     }
     let items = text.split(',').map(|item| match item.split_once('/') {
-        Some((range, step)) => expand_stepped_range(position, unit, range, step),
+        Some((range, step)) => expand_stepped_range(unit, range, step),
         None => match item.split_once('-') {
-            Some((from, to)) => range(position, unit, item, value(from)?, value(to)?),
-            None => Ok(unit.validate(position, value(item)?)?.to_string()),
+            Some((from, to)) => range(unit, item, value(from)?, value(to)?),
+            None => Ok(unit.validate(value(item)?)?.to_string()),
         },
     });
     Ok(items.collect::<Result<Vec<_>, _>>()?.join(","))
@@ -118,9 +119,9 @@ impl FieldSpec {
     }
 
     /// Checks a value's range and maps weekday 7 to 0.
-    fn validate(&self, position: usize, value: u64) -> Result<u64, Text> {
+    fn validate(&self, value: u64) -> Result<u64, Text> {
         match value {
-            SUNDAY if position == WEEKDAY_POSITION => Ok(0),
+            SUNDAY if *self == WEEKDAY => Ok(0),
             _ if (self.min..=self.max).contains(&value) => Ok(value),
             _ => Err(self.out_of_range(&value)),
         }
@@ -128,21 +129,21 @@ impl FieldSpec {
 }
 
 /// Expands a range. A reversed range wraps around the end of the day, week, month or year.
-fn range(position: usize, unit: &FieldSpec, text: &str, from: u64, to: u64) -> Result<String, Text> {
+fn range(unit: &FieldSpec, text: &str, from: u64, to: u64) -> Result<String, Text> {
     let FieldSpec { min, max, .. } = *unit;
-    if position == WEEKDAY_POSITION && (from, to) == (min, SUNDAY) {
+    if *unit == WEEKDAY && (from, to) == (min, SUNDAY) {
         return Ok(format_range(min, max));
     }
     // Tolerate ranges that are off by one, because `0-24` is commonly used to mean all hours.
     let is_off_by_one = from.saturating_add(1) >= min && to <= max + 1 && from <= max && to >= min;
-    if from <= to && is_off_by_one && position != WEEKDAY_POSITION && position != YEAR_POSITION {
+    if from <= to && is_off_by_one && *unit != WEEKDAY && *unit != YEAR {
         return Ok(text.to_owned());
     }
-    let (first, last) = (unit.validate(position, from)?, unit.validate(position, to)?);
+    let (first, last) = (unit.validate(from)?, unit.validate(to)?);
     if first <= last {
         return Ok(if (first, last) == (from, to) { text.to_owned() } else { format_range(first, last) });
     }
-    if position == YEAR_POSITION {
+    if *unit == YEAR {
         return Err(text!(error_year_range_text_ends, text));
     }
     Ok(format!("{},{}", format_range(first, max), format_range(min, last)))
@@ -153,17 +154,14 @@ fn format_range(first: u64, last: u64) -> String {
 }
 
 /// Expands `a-b/n` to every n-th value from `a` to `b`.
-fn expand_stepped_range(position: usize, unit: &FieldSpec, range: &str, step: &str) -> Result<String, Text> {
+fn expand_stepped_range(unit: &FieldSpec, range: &str, step: &str) -> Result<String, Text> {
     let wrong = || invalid_field(&format!("{range}/{step}"));
     let (from, to) = range.split_once('-').ok_or_else(wrong)?;
     let step = number(step).and_then(|step| usize::try_from(step).ok()).filter(|step| *step > 0);
-    let (step, first, last) = (
-        step.ok_or_else(wrong)?,
-        unit.validate(position, value(from)?)?,
-        unit.validate(position, value(to)?)?,
-    );
+    let (step, first, last) =
+        (step.ok_or_else(wrong)?, unit.validate(value(from)?)?, unit.validate(value(to)?)?);
     // A stepped year range could expand to thousands of values.
-    if position == YEAR_POSITION {
+    if *unit == YEAR {
         return Err(wrong());
     }
     let values: Vec<u64> = if first <= last {
@@ -182,8 +180,7 @@ fn is_satisfiable(window: &str) -> Result<bool, Text> {
     if [&day, &month, &weekday].into_iter().all(|field| *field == Field::Any) {
         return Ok(true);
     }
-    let Some(FieldSpec { min, max, .. }) = FIELD_SPECS.get(YEAR_POSITION) else { return Ok(true) };
-    let years = (*min..=*max).filter(|candidate| year.matches(*candidate)).take(YEARS_TO_CHECK);
+    let years = (YEAR.min..=YEAR.max).filter(|candidate| year.matches(*candidate)).take(YEARS_TO_CHECK);
     let first_days = years.filter_map(|year| Date::new(year.try_into().ok()?, 1, 1).ok());
     let mut dates = first_days
         .flat_map(|first| first.series(1.day()).take_while(move |date| date.year() == first.year()));
