@@ -39,12 +39,8 @@ impl Request for SetBlocked {
         // The cache may still have a former holder of the login.
         let identified = cx.uncached(|cx| identify_user(cx, &self.user))?;
         let identified = if self.is_blocked { or_last_known(cx, identified) } else { identified };
-        require_user(
-            cx,
-            if self.is_blocked { &admin::DISABLE } else { &admin::ENABLE },
-            &self.user,
-            &identified,
-        )?;
+        let action = if self.is_blocked { &admin::DISABLE } else { &admin::ENABLE };
+        require_user(cx, action, &self.user, &identified)?;
         let is_present = !identified.is_unmatched();
         let user = self.find_user(cx, identified)?;
         let (has_changed, (resumed_tokens, suspended_tokens)) = match self.is_blocked {

@@ -73,17 +73,19 @@ impl ResolverField {
         // `linotpadm` creates a resolver one field at a time, in any order, so adding a new field to an unused resolver
         // must not clear its secrets.
         if let Some(before) = &before
-            && (previous.is_some() || self.is_in_use(cx, before))
+            && (previous.is_some() || self.is_in_use(cx))
         {
             self.clear_secrets(before, &mut after);
             if changes_directory(before, &after) {
                 resolver_history::follow_relocation(cx, &spec(self.kind, self.name.as_str()));
             }
         }
-        if let Some(before) = before.filter(|before| {
-            before.parameters.contains_key(&self.parameter) && changes_user_ids(self.kind, before, &after)
-        }) {
-            self.check_not_in_use(cx, &before, "this would change the user IDs; use system/setResolver")?;
+        if let Some(before) = &before
+            && before.parameters.contains_key(&self.parameter)
+            && changes_user_ids(self.kind, before, &after)
+            && self.is_in_use(cx)
+        {
+            return Err(self.refusal("this would change the user IDs; use system/setResolver"));
         }
         cx.view.put(key::Resolver(self.name.clone()), after);
         Ok(())
@@ -96,7 +98,9 @@ impl ResolverField {
         if after.parameters.remove(&self.parameter).is_none() {
             return Ok(());
         }
-        self.check_not_in_use(cx, &before, "belongs to a resolver that is still used by a realm")?;
+        if self.is_in_use(cx) {
+            return Err(self.refusal("belongs to a resolver that is still used by a realm"));
+        }
         self.clear_secrets(&before, &mut after);
         let key = key::Resolver(self.name.clone());
         if after.parameters.is_empty() {
@@ -155,17 +159,8 @@ impl ResolverField {
         }
     }
 
-    fn check_not_in_use(
-        &self,
-        cx: &mut Context<'_>,
-        definition: &ResolverV1,
-        problem: &str,
-    ) -> Result<(), Stop> {
-        if self.is_in_use(cx, definition) { Err(self.refusal(problem)) } else { Ok(()) }
-    }
-
-    fn is_in_use(&self, cx: &mut Context<'_>, definition: &ResolverV1) -> bool {
-        let spec = spec(definition.kind, self.name.as_str());
+    fn is_in_use(&self, cx: &mut Context<'_>) -> bool {
+        let spec = spec(self.kind, self.name.as_str());
         cx.view.configuration().realms.values().any(|realm| realm.resolvers.contains(&spec))
     }
 

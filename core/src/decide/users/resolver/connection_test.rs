@@ -30,20 +30,18 @@ impl Request for TestResolver {
         let name = required(self.name.as_deref(), "name")?;
         cx.audit.info = name.into();
         let configuration = cx.view.configuration();
-        let Some(definition) = configuration.resolvers.get(&ResolverName::from(name)) else {
+        let Some(resolver) =
+            configuration.resolver_spec(name).and_then(|spec| configuration.sources.get(&spec).cloned())
+        else {
             return Err(Refusal::NotFound(text!(error_resolver_name_not_found, name)).about("name").into());
         };
-        let spec = spec(definition.kind, name);
-        let kind = definition.kind;
-        if is_local_admin_resolver(&spec) {
+        let kind = resolver.definition.kind;
+        if is_local_admin_resolver(&resolver.spec) {
             let admins = cx.view.index(&IndexKey::Admins).len();
             cx.audit.success = true;
             let rows = ResolverTest::RowCount(admins.try_into().unwrap_or(u64::MAX));
             return Ok(TestResolverReply { kind, outcome: Ok(rows) });
         }
-        let Some(resolver) = configuration.sources.get(&spec).cloned() else {
-            return Err(Refusal::NotFound(text!(error_resolver_name_not_found, name)).into());
-        };
         let outcome = cx.ask(Question::TestResolver { resolver })?.resolver_test()?;
         cx.audit.success = outcome.is_ok();
         if let Err(problem) = &outcome {

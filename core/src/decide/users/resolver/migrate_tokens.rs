@@ -18,26 +18,18 @@ use crate::decide::tokens::undo_journal;
 use crate::decision::facts::LongList;
 use crate::policy::catalogue::access;
 use crate::resolver::resolver_name::ResolverRef;
-use crate::user::ResolverName;
 
 /// A moved token takes about this much of the transaction, with its share of the records that follow it.
 const BYTES_PER_TOKEN: usize = 400;
 
-/// The number of tokens moved, and the total in the source resolver.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct MoveCounts {
-    pub(super) tokens: usize,
-    pub(super) total: usize,
-}
-
 /// Moves tokens to the same users in another resolver. If `ids` is given, user IDs are mapped and unmapped users are
-/// skipped. Otherwise the IDs stay the same.
+/// skipped. Otherwise the IDs stay the same. Returns the number moved and the total in the source resolver.
 pub(super) fn move_tokens(
     cx: &mut Context<'_>,
     from: &ResolverSpec,
     to: &ResolverSpec,
     ids: Option<&UserIdMap>,
-) -> Result<MoveCounts, Stop> {
+) -> Result<(usize, usize), Stop> {
     // Depend on the token index of each of the resolver's realms, so that a concurrent assignment causes a conflict and
     // this decision is retried.
     let configuration = cx.view.configuration();
@@ -60,7 +52,7 @@ pub(super) fn move_tokens(
         let text = text!(error_cannot_reassign_more_than, tokens_max);
         return Err(Refusal::Conflict(text).into());
     }
-    let moved = MoveCounts { tokens: moving.len(), total };
+    let moved = (moving.len(), total);
     // A token without a realm works in all realms of its owner's resolver, and must not gain those of the new one.
     let [old_realms, new_realms] =
         [from, to].map(|spec| Vec::from_iter(configuration.realms_with(spec).cloned()));
@@ -131,17 +123,16 @@ pub(super) fn map_user_ids(
 ) -> Result<UserIdMap, Stop> {
     // Limit concurrency, because each request holds two full user lists and thousands of tokens in memory.
     cx.acquire_permit(LongList::Tokens, None)?;
-    let mut all = Vec::new();
-    for resolver in [from, to] {
+    let mut list = |resolver: &ResolverRef| -> Result<_, Stop> {
         let users = search_resolver(cx, resolver, &[])?.needed_to("compare users")?;
         if let Some(outage) = truncation(cx, &resolver.spec) {
             return Err(outage.refusal("compare users").into());
         }
-        all.push(users);
-    }
-    let [old, new] = all.as_slice() else { return Ok(UserIdMap::new()) };
+        Ok(users)
+    };
+    let (old, new) = (list(from)?, list(to)?);
     let ignores_case = case == Case::AsInTarget && new.iter().all(|user| user.ignores_case);
-    let (old, new) = (unambiguous(old, ignores_case), unambiguous(new, ignores_case));
+    let (old, new) = (unambiguous(&old, ignores_case), unambiguous(&new, ignores_case));
     Ok(old.into_iter().filter_map(|(login, id)| Some((id.clone(), (*new.get(&login)?).clone()))).collect())
 }
 
@@ -162,11 +153,12 @@ fn unambiguous(users: &[Arc<UserEntry>], ignores_case: bool) -> BTreeMap<String,
 pub(super) struct MoveRequest {
     pub(super) from: ResolverRef,
     pub(super) to: ResolverRef,
-    views: (ResolverView, ResolverView),
 }
 
 pub(super) struct MovedUsers {
-    pub(super) counts: MoveCounts,
+    pub(super) tokens: usize,
+    /// Includes the tokens that stayed.
+    pub(super) total: usize,
     pub(super) unmatched: Vec<UnmatchedUser>,
 }
 
@@ -174,8 +166,8 @@ impl MoveRequest {
     pub(super) fn new(cx: &mut Context<'_>, from: Option<&str>, to: Option<&str>) -> Result<Self, Stop> {
         require(cx, &access::MIGRATE_RESOLVER)?;
         require_system_right(cx, SystemRight::Write)?;
-        let (from, from_view) = find_resolver(cx, from, "from")?;
-        let (to, to_view) = find_resolver(cx, to, "to")?;
+        let from = find_resolver(cx, from, "from")?;
+        let to = find_resolver(cx, to, "to")?;
         if from.spec == to.spec {
             return Err(Refusal::Invalid(text!(error_source_and_target_must)).about("to").into());
         }
@@ -183,18 +175,14 @@ impl MoveRequest {
             let text = text!(error_resolvers_differ_in_resolver);
             return Err(Refusal::Conflict(text).about("to").into());
         }
-        Ok(Self { from, to, views: (from_view, to_view) })
-    }
-
-    pub(super) fn map_users(&self, cx: &mut Context<'_>, case: Case) -> Result<UserIdMap, Stop> {
-        map_user_ids(cx, &self.from, &self.to, case)
+        Ok(Self { from, to })
     }
 
     /// Call this last, because it takes the rest of the transaction.
     pub(super) fn move_users(&self, cx: &mut Context<'_>, ids: &UserIdMap) -> Result<MovedUsers, Stop> {
-        let Self { from, to, .. } = self;
+        let Self { from, to } = self;
         move_subjects(cx, from, &to.spec, ids)?;
-        let counts = move_tokens(cx, &from.spec, &to.spec, Some(ids))?;
+        let (tokens, total) = move_tokens(cx, &from.spec, &to.spec, Some(ids))?;
         let users = search_resolver(cx, to, &[])?.needed_to("compare users")?;
         required::update_moved_logins(cx, &users);
         let old_users = search_resolver(cx, from, &[])?.needed_to("compare users")?;
@@ -204,12 +192,9 @@ impl MoveRequest {
         let has_tokens =
             |user: &UserEntry| state.index_len(&IndexKey::TokensOfOwner(user.account_in(&from.spec))) > 0;
         let unmatched = old_users.iter().filter(|user| !ids.contains_key(&user.user_id));
-        Ok(MovedUsers {
-            counts,
-            unmatched: unmatched
-                .map(|user| UnmatchedUser { login: user.login.clone(), has_tokens: has_tokens(user) })
-                .collect(),
-        })
+        let unmatched =
+            unmatched.map(|user| UnmatchedUser { login: user.login.clone(), has_tokens: has_tokens(user) });
+        Ok(MovedUsers { tokens, total, unmatched: unmatched.collect() })
     }
 }
 
@@ -239,10 +224,11 @@ impl Request for MigrateResolver {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<MigrationSummary, Stop> {
         let request = MoveRequest::new(cx, self.from.as_deref(), self.to.as_deref())?;
-        let ids = request.map_users(cx, Case::Exact)?;
-        let MovedUsers { counts: MoveCounts { tokens, total }, unmatched } = request.move_users(cx, &ids)?;
+        let ids = map_user_ids(cx, &request.from, &request.to, Case::Exact)?;
+        let MovedUsers { tokens, total, unmatched } = request.move_users(cx, &ids)?;
         application_groups::migrate(cx, &request.from.spec, &request.to.spec, tokens < total)?;
-        let (from, to) = request.views;
+        let [from, to] = [&request.from, &request.to]
+            .map(|resolver| ResolverView::new(&resolver.spec.resolver(), &resolver.definition));
         cx.note(&format!("{tokens} tokens of {total} migrated from {} to {}", from.name, to.name));
         cx.audit.success = true;
         let unmatched_users =
@@ -251,24 +237,16 @@ impl Request for MigrateResolver {
     }
 }
 
-fn find_resolver(
-    cx: &mut Context<'_>,
-    name: Option<&str>,
-    parameter: &str,
-) -> Result<(ResolverRef, ResolverView), Stop> {
+fn find_resolver(cx: &mut Context<'_>, name: Option<&str>, parameter: &str) -> Result<ResolverRef, Stop> {
     let Some(name) = name.filter(|name| !name.is_empty()) else {
         return Err(Refusal::Invalid(format!("the '{parameter}' parameter is missing").into())
             .about(parameter)
             .into());
     };
-    let configuration = cx.view.configuration();
-    let key = ResolverName::from(name);
-    let definition = configuration.resolvers.get(&key);
-    let view = definition.map(|definition| ResolverView::new(&key, definition));
+    let spec = cx.view.configuration().resolver_spec(name);
     // A cached list could hand a token to a former holder of the login.
-    let found = view.and_then(|view| Some((cx.uncached(|cx| resolver_ref(cx, &view.spec))?, view)));
-    match found {
-        Some((resolver, _)) if is_local_admin_resolver(&resolver.spec) => {
+    match spec.and_then(|spec| cx.uncached(|cx| resolver_ref(cx, &spec))) {
+        Some(resolver) if is_local_admin_resolver(&resolver.spec) => {
             Err(Refusal::Denied(text!(error_local_administrators_cannot_migrated)).into())
         }
         Some(found) => Ok(found),

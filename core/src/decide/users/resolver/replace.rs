@@ -10,7 +10,7 @@ use tessera_proto::{ReplaceResolver, ResolverReplacement, RuleDifference, Unmatc
 use self::conditions::Translator;
 
 use self::differences::{Comparison, Restriction};
-use super::migrate_tokens::{Case, MoveRequest, MovedUsers, UserIdMap};
+use super::migrate_tokens::{Case, MoveRequest, MovedUsers, UserIdMap, map_user_ids};
 use crate::decide::admins::roles;
 use crate::decide::directory::resolver_history;
 use crate::decide::prelude::*;
@@ -48,7 +48,7 @@ impl Request for ReplaceResolver {
         let request = MoveRequest::new(cx, Some(&self.from), Some(&self.to))?;
         require_all_rights(cx, "replace a resolver")?;
         let (from, to) = (&request.from.spec, &request.to.spec);
-        let ids = request.map_users(cx, Case::AsInTarget)?;
+        let ids = map_user_ids(cx, &request.from, &request.to, Case::AsInTarget)?;
         let mut done = ResolverReplacement { dry_run: self.dry_run, ..ResolverReplacement::default() };
         resolver_history::record_replacement(cx, from, to);
         done.realms = switch_realms(cx, from, to);
@@ -69,9 +69,8 @@ impl Request for ReplaceResolver {
             cx.view.put(Key::Setting(organization_key(name_of(to)).as_str().into()), setting);
         }
         mark_modified(cx);
-        let MovedUsers { counts, unmatched } = request.move_users(cx, &ids)?;
-        (done.tokens, done.tokens_left, done.unmatched_users) =
-            (counts.tokens, counts.total - counts.tokens, unmatched);
+        let MovedUsers { tokens, total, unmatched } = request.move_users(cx, &ids)?;
+        (done.tokens, done.tokens_left, done.unmatched_users) = (tokens, total - tokens, unmatched);
         if cx.view.spare_bytes() == 0 {
             return Err(Refusal::too_large().into());
         }
