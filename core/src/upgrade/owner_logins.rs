@@ -31,7 +31,7 @@ pub(super) fn convert(cx: &mut Context<'_>, batch: &Batch) -> Result<(), Stop> {
     }
     let logins = look_up(cx, &mut tokens.iter().map(|(_, owner)| owner), &mut batch.unavailable.clone())?;
     for (serial, owner) in &tokens {
-        let login = logins.get(owner).map(|login| login.as_str().into());
+        let login = logins.get(owner).map(|login| login.to_lowercase().into());
         store(cx, serial, TokenTrustV1 { login, ..TokenTrustV1::default() });
     }
     Ok(())

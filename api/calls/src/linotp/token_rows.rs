@@ -50,11 +50,11 @@ pub(crate) async fn list_tokens(call: &Call, show: ShowTokens) -> Result<TokenPa
 
 /// Builds rows on demand and releases the list permit when done.
 async fn produce_rows(page: Arc<LargePage>, pinned: PinnedList, batches: BatchSender<TokenRow>) {
-    let mut from = 0;
-    while from < page.len() {
+    let mut offset = Some(0);
+    while let Some(from) = offset {
         let rows = match pinned.reply(&NextRows { page: Arc::clone(&page), from }).await {
             Ok(Ok((until, rows))) => {
-                from = until;
+                offset = until;
                 rows
             }
             Ok(Err(refusal)) => return tracing::warn!(%refusal, "failed to build token list rows"),

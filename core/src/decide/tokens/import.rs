@@ -26,7 +26,7 @@ use crate::decide::reports::recorded_counts::token_count;
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decide::rights::reach::{Reach, is_placeholder};
 use crate::decide::rights::token_effects::affected_realms;
-use crate::decide::rights::{GrantedRealms, granted_realms, permission_denied, use_permission};
+use crate::decide::rights::{GrantedRealms, permission_denied, use_permission};
 use crate::import::{ImportProblem, Row};
 use crate::policy::catalogue::admin;
 use crate::token::init::Init;
@@ -34,7 +34,7 @@ use crate::token::{TokenDraft, UriNames, serial, tan};
 
 pub use limits::AddedTokens;
 use limits::{IncomingToken, Limits};
-use owners::{ResolvedOwners, Rights};
+use owners::ResolvedOwners;
 use serial_choice::KnownSeeds;
 
 /// The range of plausible time steps, in seconds. A smaller number is probably an OTP length in the wrong column.
@@ -143,8 +143,7 @@ impl Request for ImportBatch {
         }
         cx.intent = if self.resets_counters { Intent::CounterReset } else { Intent::Import };
         let realm = self.target(cx, &import)?;
-        let rights = Rights { import: &import, assign_realms: &granted_realms(cx, &[admin::ASSIGN.name])? };
-        let owners = ResolvedOwners::resolve(cx, &self.rows, self.realm.as_ref(), &rights)?;
+        let owners = ResolvedOwners::resolve(cx, &self.rows, self.realm.as_ref(), &import)?;
         let target = ImportTarget { realm, owners, import, forwards: ForwardTokens::default() };
         self.import(cx, &target)
     }

@@ -9,11 +9,11 @@ use super::permissions::Permissions;
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::decide::directory::known_logins::recorded_login;
-use crate::decide::directory::users_by_id;
 use crate::decide::enrollment::pending::is_pending;
 use crate::decide::person;
 use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_realms;
+use crate::decide::tokens::ownership::owner_logins;
 use crate::decide::tokens::revocation::{allow_pairing, has_new_credential, is_enrolled};
 use crate::decide::tokens::undo_journal::{
     BYTES_PER_TRANSACTION_MAX, entries_of, estimated_bytes, key_of, put_with_current_key,
@@ -53,7 +53,9 @@ impl Request for RestoreTokens {
             return Err(Refusal::Usage("operation, serial, or administrator and since").into());
         }
         let batch = next_batch(cx, self, &permissions)?;
-        let logins = logins_of(cx, &batch.former_owners)?;
+        // The names are only for display. A token whose limits depend on its owner is skipped during an outage.
+        let mut logins = owner_logins::look_up(cx, &mut batch.former_owners.iter(), &mut BTreeSet::new())?;
+        logins.retain(|_, login| !login.is_empty());
         let mut eligibility = Eligibility::load(cx, &permissions, &batch.serials, &batch.former_owners)?;
         cx.intent = Intent::Undo;
         let mut tokens = Vec::new();
@@ -224,22 +226,6 @@ fn restore_failures(cx: &mut Context<'_>, entry: &UndoEntryV1) {
         usage.info.extend(entry.usage.info.clone());
         cx.view.put_usage(&entry.serial, usage);
     }
-}
-
-fn logins_of(cx: &mut Context<'_>, owners: &BTreeSet<Owner>) -> Result<BTreeMap<Owner, String>, Stop> {
-    let mut ids: BTreeMap<&ResolverSpec, Vec<UserId>> = BTreeMap::new();
-    for owner in owners {
-        ids.entry(&owner.resolver).or_default().push(owner.user_id.clone());
-    }
-    let mut logins = BTreeMap::new();
-    for (resolver, ids) in ids {
-        // The names are only for display. A token whose limits depend on its owner is skipped during an outage.
-        let Availability::Available(users) = users_by_id(cx, resolver, ids, None)? else { continue };
-        for user in users {
-            logins.insert(user.account_in(resolver), user.login.clone());
-        }
-    }
-    Ok(logins)
 }
 
 fn audit_row(entry: &UndoEntryV1, outcome: &TokenOutcome) -> AuditRowV1 {

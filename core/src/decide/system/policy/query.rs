@@ -7,6 +7,7 @@ use tessera_proto::GetPolicy;
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, non_empty};
 use crate::decide::policy_lookup::{local_time, parse_simulated_client};
 use crate::decide::prelude::*;
+use crate::named_enum;
 use crate::policy::catalogue::{Definition, definitions};
 use crate::policy::condition::Specificity;
 use crate::policy::condition::client::RequestClient;
@@ -24,17 +25,19 @@ pub struct ListPolicies {
     pub descending: bool,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum SortBy {
-    Active,
-    #[default]
-    Name,
-    User,
-    Scope,
-    Action,
-    Realm,
-    Client,
-    Time,
+named_enum! {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub enum SortBy {
+        Active = "active",
+        #[default]
+        Name = "name",
+        User = "user",
+        Scope = "scope",
+        Action = "action",
+        Realm = "realm",
+        Client = "client",
+        Time = "time",
+    }
 }
 
 /// `system/checkPolicy`: finds the policies that apply to a hypothetical request. All five parameters are required but
@@ -116,19 +119,9 @@ impl Request for GetPolicy {
 impl SortBy {
     /// Parses a column name, defaulting to `name`.
     pub fn parse(text: Option<&str>) -> Result<Self, Refusal> {
-        Ok(match text.unwrap_or_default() {
-            "active" => Self::Active,
-            "" | "name" => Self::Name,
-            "user" => Self::User,
-            "scope" => Self::Scope,
-            "action" => Self::Action,
-            "realm" => Self::Realm,
-            "client" => Self::Client,
-            "time" => Self::Time,
-            other => {
-                return Err(Refusal::invalid("sortname", format!("policies cannot be sorted by '{other}'")));
-            }
-        })
+        let Some(name) = text.filter(|text| !text.is_empty()) else { return Ok(Self::Name) };
+        Self::named(name)
+            .ok_or_else(|| Refusal::invalid("sortname", format!("policies cannot be sorted by '{name}'")))
     }
 
     fn compare(self, a: &Policy, b: &Policy) -> Ordering {

@@ -2,16 +2,9 @@
 
 use crate::decide::directory::user::{KnownUser, UserParams, identify_user};
 use crate::decide::prelude::*;
-use crate::decide::rights::{GrantedRealms, user_access_denied};
+use crate::decide::rights::{GrantedRealms, granted_realms, user_access_denied};
 use crate::import::Row;
 use crate::policy::catalogue::admin;
-
-/// The caller's permissions to import and to assign. Both are required, as if each token were imported and then
-/// assigned.
-pub(super) struct Rights<'a> {
-    pub(super) import: &'a GrantedRealms,
-    pub(super) assign_realms: &'a GrantedRealms,
-}
 
 /// Lookup results, keyed by the login in the file.
 #[derive(Debug, Default)]
@@ -23,8 +16,9 @@ impl<'r> ResolvedOwners<'r> {
         cx: &mut Context<'_>,
         rows: &'r [Row],
         realm: Option<&RealmName>,
-        rights: &Rights<'_>,
+        import: &GrantedRealms,
     ) -> Result<Self, Stop> {
+        let assign = granted_realms(cx, &[admin::ASSIGN.name])?;
         let mut found = Self::default();
         let mut questions = Vec::new();
         for login in rows.iter().filter_map(owner_login) {
@@ -32,7 +26,7 @@ impl<'r> ResolvedOwners<'r> {
                 continue;
             }
             let realm = realm.map(ToString::to_string);
-            match resolve_owner(cx, &UserParams { realm, ..UserParams::login(login) }, rights) {
+            match resolve_owner(cx, &UserParams { realm, ..UserParams::login(login) }, import, &assign) {
                 Ok(user) => found.0.insert(login, Ok(user)),
                 Err(Stop::Refuse(refusal)) => found.0.insert(login, Err(refusal)),
                 Err(Stop::Ask(question)) => {
@@ -61,10 +55,16 @@ fn owner_login(row: &Row) -> Option<&str> {
     row.token.assignment.as_ref()?.user.as_deref()
 }
 
-fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result<KnownUser, Stop> {
+/// Both permissions are required, as if the token were imported and then assigned.
+fn resolve_owner(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    import: &GrantedRealms,
+    assign: &GrantedRealms,
+) -> Result<KnownUser, Stop> {
     let identified = identify_user(cx, params)?;
     // Check permissions first, so that errors do not reveal which users exist in other realms.
-    for (granted, action) in [(rights.import, &admin::IMPORT), (rights.assign_realms, &admin::ASSIGN)] {
+    for (granted, action) in [(import, &admin::IMPORT), (assign, &admin::ASSIGN)] {
         if !granted.covers_user(cx, params, &identified) {
             return Err(user_access_denied(action, params));
         }

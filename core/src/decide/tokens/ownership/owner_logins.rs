@@ -40,7 +40,11 @@ impl Request for RecordLogins {
                 && let Some(record) = cx.view.get(&key::TokenTrust(serial.clone()))
                 && record.login.is_none()
             {
-                store(cx, serial, TokenTrustV1 { login: Some(login.into()), ..TokenTrustV1::clone(&record) });
+                store(
+                    cx,
+                    serial,
+                    TokenTrustV1 { login: Some(login.to_lowercase().into()), ..TokenTrustV1::clone(&record) },
+                );
             }
         }
         cx.skip_commit();
@@ -48,7 +52,7 @@ impl Request for RecordLogins {
     }
 }
 
-/// Returns the owners' logins in lowercase, and an empty one for an owner who is gone. Omits the users of `unavailable`,
+/// Returns the owners' logins, and an empty one for an owner who is gone. Omits the users of `unavailable`,
 /// to which it adds the resolvers that fail.
 pub(crate) fn look_up(
     cx: &mut Context<'_>,
@@ -69,7 +73,7 @@ pub(crate) fn look_up(
         logins.extend(
             ids.into_iter().map(|user_id| (Owner { resolver: resolver.clone(), user_id }, String::new())),
         );
-        logins.extend(users.iter().map(|user| (user.account_in(resolver), user.login.to_lowercase())));
+        logins.extend(users.iter().map(|user| (user.account_in(resolver), user.login.clone())));
     }
     Ok(logins)
 }

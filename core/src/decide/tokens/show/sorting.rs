@@ -10,49 +10,36 @@ use super::{Candidate, LazyUsage};
 use crate::decide::prelude::*;
 use crate::decide::tokens::state::TokenState;
 use crate::decide::usage::lockout::effective_fail_count;
+use crate::named_enum;
 use crate::record::{RawStr, TokenHead};
 use crate::resolver::resolver_name::resolver_id;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SortBy {
-    Description,
-    Id,
-    Type,
-    Serial,
-    ResolverId,
-    ResolverSpec,
-    UserId,
-    FailCount,
-    Count,
-    Active,
-    Created,
-    LastMatch,
-    LastSuccess,
-    /// Sorts tokens that need attention first, followed by the most recently used tokens.
-    State,
+named_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub(super) enum SortBy {
+        Description = "TokenDesc",
+        Id = "TokenId",
+        Type = "TokenType",
+        Serial = "TokenSerialnumber",
+        ResolverId = "IdResolver",
+        ResolverSpec = "IdResClass",
+        UserId = "Userid",
+        FailCount = "FailCount",
+        Count = "Count",
+        Active = "Isactive",
+        Created = "CreationDate",
+        LastMatch = "LastAuthMatch",
+        LastSuccess = "LastAuthSuccess",
+        /// Sorts tokens that need attention first, followed by the most recently used tokens.
+        State = "State",
+    }
 }
 
 impl SortBy {
     pub(super) fn parse(text: Option<&str>) -> Result<Self, Refusal> {
-        Ok(match text.unwrap_or("TokenDesc") {
-            "" | "TokenDesc" => Self::Description,
-            "TokenId" => Self::Id,
-            "TokenType" => Self::Type,
-            "TokenSerialnumber" => Self::Serial,
-            "IdResolver" => Self::ResolverId,
-            "IdResClass" => Self::ResolverSpec,
-            "Userid" => Self::UserId,
-            "FailCount" => Self::FailCount,
-            "Count" => Self::Count,
-            "Isactive" => Self::Active,
-            "CreationDate" => Self::Created,
-            "LastAuthMatch" => Self::LastMatch,
-            "LastAuthSuccess" => Self::LastSuccess,
-            "State" => Self::State,
-            other => {
-                return Err(Refusal::invalid("sortby", format!("tokens cannot be sorted by '{other}'")));
-            }
-        })
+        let Some(name) = text.filter(|text| !text.is_empty()) else { return Ok(Self::Description) };
+        Self::named(name)
+            .ok_or_else(|| Refusal::invalid("sortby", format!("tokens cannot be sorted by '{name}'")))
     }
 
     /// Returns a token's numeric sort key and a string for breaking ties. When sorting by a text column, the numeric

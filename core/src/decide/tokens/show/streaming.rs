@@ -37,19 +37,6 @@ pub struct LargePage {
     names: OwnerNames,
 }
 
-impl LargePage {
-    #[must_use]
-    pub fn len(&self) -> usize {
-        self.page.serials.len()
-    }
-
-    /// Always false for a large page.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.page.serials.is_empty()
-    }
-}
-
 impl Request for StreamTokens {
     type Reply = TokenPage<Rows>;
     const NEEDS_READ_BARRIER: bool = true;
@@ -99,8 +86,7 @@ fn look_up_owner_names(
     OwnerNames::look_up(cx, &owners, fields, Some(page))
 }
 
-/// Builds the next batch of rows; an empty batch marks the end of the list. Must run on the same version of the state
-/// that produced the page.
+/// Builds the next batch of rows. Must run on the same version of the state that produced the page.
 #[derive(Clone, Debug)]
 pub struct NextRows {
     pub page: Arc<LargePage>,
@@ -108,8 +94,8 @@ pub struct NextRows {
 }
 
 impl Request for NextRows {
-    /// The next offset and the rows.
-    type Reply = (usize, Vec<TokenRow>);
+    /// The next offset, unless this is the last batch, and the rows.
+    type Reply = (Option<usize>, Vec<TokenRow>);
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -117,7 +103,7 @@ impl Request for NextRows {
         let LargePage { page, user_fields, names } = &*self.page;
         let until = self.from.saturating_add(BATCH_ROWS).min(page.serials.len());
         let serials = page.serials.get(self.from..until).unwrap_or_default();
-        Ok((until, rows(cx, serials, user_fields, None, names)?))
+        Ok(((until < page.serials.len()).then_some(until), rows(cx, serials, user_fields, None, names)?))
     }
 }
 
@@ -161,11 +147,11 @@ mod tests {
         );
         let Rows::Deferred(page) = long.rows else { panic!("expected deferred rows") };
         assert_eq!(state.questions.len(), 1, "owners in a large file are looked up later");
-        let (mut from, mut rows) = (0, Vec::new());
-        while from < page.len() {
+        let (mut offset, mut rows) = (Some(0), Vec::new());
+        while let Some(from) = offset {
             let (until, next) = state.run(&NextRows { page: Arc::clone(&page), from }).unwrap();
-            assert!(until > from && next.len() <= BATCH_ROWS);
-            from = until;
+            assert!((1..=BATCH_ROWS).contains(&next.len()));
+            offset = until;
             rows.extend(next);
         }
         assert_eq!(rows, full_list.rows);
