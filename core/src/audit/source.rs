@@ -43,13 +43,8 @@ impl<'a> SourceNote<'a> {
     /// Matches the logins at an application, or at any application if `name` is `*`. Combine it with a filter for logins.
     #[must_use]
     pub fn application_filter(name: &str) -> Filter {
-        Filter::matching(Column::Info, Self::application_patterns(name).into())
-    }
-
-    /// The values of `info` that [`Self::application_filter`] selects.
-    #[must_use]
-    fn application_patterns(name: &str) -> [Pattern; 3] {
-        ["", ",*", ";*"].map(|rest| Pattern::glob(&[APPLICATION, name, rest].concat()))
+        let patterns = ["", ",*", ";*"].map(|rest| Pattern::glob(&[APPLICATION, name, rest].concat()));
+        Filter::matching(Column::Info, patterns.into())
     }
 
     /// Reads the `info` of a login's row.

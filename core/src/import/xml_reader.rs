@@ -131,45 +131,36 @@ impl<'a> Document<'a> {
     }
 
     fn read_subtree(&mut self, start: &BytesStart<'_>) -> Result<Element, ImportError> {
-        let mut open = vec![self.element(start)?];
+        let (mut current, mut parents) = (self.element(start)?, Vec::<Element>::new());
         let (mut elements, mut length) = (1, 0);
         loop {
             let event = self.next()?;
             match &event {
-                Event::Start(start) => open.push(self.element(start)?),
-                Event::Empty(start) => {
-                    let element = self.element(start)?;
-                    self.innermost(&mut open)?.children.push(element);
-                }
+                Event::Start(start) => parents.push(std::mem::replace(&mut current, self.element(start)?)),
+                Event::Empty(start) => current.children.push(self.element(start)?),
                 Event::End(_) => {
-                    let done = open.pop().ok_or_else(|| self.error("unexpected closing tag"))?;
-                    match open.last_mut() {
-                        Some(parent) => parent.children.push(done),
-                        None => return Ok(done),
-                    }
+                    let Some(mut parent) = parents.pop() else { return Ok(current) };
+                    parent.children.push(current);
+                    current = parent;
                 }
-                Event::Text(text) => self.innermost(&mut open)?.text.push_str(text),
-                Event::CData(text) => self.innermost(&mut open)?.text.push_str(text),
+                Event::Text(text) => current.text.push_str(text),
+                Event::CData(text) => current.text.push_str(text),
                 Event::GeneralRef(name) => {
                     let c = name.resolve_char_ref().ok().flatten();
                     let text =
                         c.map(String::from).or_else(|| resolve_predefined_entity(name).map(str::to_owned));
                     let text = text.ok_or_else(|| self.error("undefined XML entity"))?;
-                    self.innermost(&mut open)?.text.push_str(&text);
+                    current.text.push_str(&text);
                 }
                 Event::Eof => return Err(self.error("unexpected end of file")),
                 Event::Comment(_) | Event::Decl(_) | Event::PI(_) | Event::DocType(_) => {}
             }
             elements += usize::from(matches!(event, Event::Start(_) | Event::Empty(_)));
             length += event.len();
-            if open.len() > DEPTH_MAX || elements > ELEMENTS_MAX || length > TEXT_MAX {
+            if parents.len() >= DEPTH_MAX || elements > ELEMENTS_MAX || length > TEXT_MAX {
                 return Err(self.error("an element is nested too deeply or is too large"));
             }
         }
-    }
-
-    fn innermost<'e>(&self, stack: &'e mut [Element]) -> Result<&'e mut Element, ImportError> {
-        stack.last_mut().ok_or_else(|| self.error("text outside of any element"))
     }
 
     fn next(&mut self) -> Result<Event<'a>, ImportError> {

@@ -17,30 +17,19 @@ use crate::settings::parse_switch;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", Text::from(self))]
 pub enum InvalidAction {
-    /// The scope does not exist.
-    Scope(Box<str>),
     /// The action does not exist in the scope.
     Unknown {
         scope: Scope,
         action: Box<str>,
     },
-    MissingValue(&'static str),
-    InvalidValue {
-        action: &'static str,
-        value: Box<str>,
-        expected: Box<str>,
-    },
+    Other(Text),
 }
 
 impl From<&InvalidAction> for Text {
     fn from(error: &InvalidAction) -> Self {
         match error {
-            InvalidAction::Scope(name) => text!(error_unknown_scope_name, name),
             InvalidAction::Unknown { scope, action } => text!(error_unknown_action_action_in, action, scope),
-            InvalidAction::MissingValue(action) => text!(error_action_action_needs_value, action),
-            InvalidAction::InvalidValue { action, value, expected } => {
-                text!(error_action_action_cannot_value, action, value, expected)
-            }
+            InvalidAction::Other(text) => text.clone(),
         }
     }
 }
@@ -72,7 +61,7 @@ pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, String> {
 pub fn check_actions(scope: &str, items: &ActionMap) -> Result<(), InvalidAction> {
     let known_scope = Scope::named(scope);
     if known_scope.is_none() && !is_misspelled_scope(scope, items) {
-        return Err(InvalidAction::Scope(scope.into()));
+        return Err(InvalidAction::Other(text!(error_unknown_scope_name, name = scope)));
     }
     let Some(scope) = known_scope else { return Ok(()) };
     if matches!(scope, Scope::Ocra | Scope::Ocra2) {
@@ -90,7 +79,7 @@ pub fn check_action(scope: Scope, key: &str, raw: &RawValue) -> Result<(), Inval
         return Ok(());
     };
     if *raw == RawValue::On && matches!(definition.kind, ValueType::Text | ValueType::Set) {
-        return Err(InvalidAction::MissingValue(definition.name));
+        return Err(InvalidAction::Other(text!(error_action_action_needs_value, action = definition.name)));
     }
     check_grammar(definition.name, raw)?;
     check_value(definition, raw)
@@ -110,9 +99,11 @@ fn check_grammar(action: &'static str, raw: &RawValue) -> Result<(), InvalidActi
     } else {
         None
     };
-    expected.map_or(Ok(()), |expected| {
-        Err(InvalidAction::InvalidValue { action, value, expected: expected.into() })
-    })
+    expected.map_or(Ok(()), |expected| Err(invalid_value(action, &value, &expected)))
+}
+
+fn invalid_value(action: &str, value: &str, expected: &str) -> InvalidAction {
+    InvalidAction::Other(text!(error_action_action_cannot_value, action, value, expected))
 }
 
 /// Returns true for a `*` policy that uses LinOTP's misspelling of the `gettoken` scope. As in LinOTP, such a policy
@@ -143,11 +134,7 @@ fn check_value(definition: &Definition, raw: &RawValue) -> Result<(), InvalidAct
     if has_valid_type && is_allowed(definition.values, text) {
         return Ok(());
     }
-    Err(InvalidAction::InvalidValue {
-        action: definition.name,
-        value: text.into(),
-        expected: describe_expected(definition).into(),
-    })
+    Err(invalid_value(definition.name, text, &describe_expected(definition)))
 }
 
 fn is_allowed(values: AllowedValues, text: &str) -> bool {

@@ -83,20 +83,9 @@ pub fn parse_address(text: &str) -> Option<IpAddr> {
 
 /// Returns true for a strftime format with at least one directive and no unknown ones.
 fn is_date_format(text: &str) -> bool {
-    let mut pieces = text.split('%');
-    pieces.next();
-    let mut directives = 0;
-    while let Some(piece) = pieces.next() {
-        match piece.chars().next() {
-            Some(letter) if "aAwdbBmyYHIMSpfzZjUWcxXGuV".contains(letter) => directives += 1,
-            // An empty piece comes from an escaped `%%`, so the next piece is literal text.
-            None => {
-                pieces.next();
-            }
-            Some(_) => return false,
-        }
-    }
-    directives > 0
+    let unescaped = text.replace("%%", "");
+    let mut letters = unescaped.split('%').skip(1).filter_map(|piece| piece.chars().next()).peekable();
+    letters.peek().is_some() && letters.all(|letter| "aAwdbBmyYHIMSpfzZjUWcxXGuV".contains(letter))
 }
 
 /// Returns true for an IP address, with or without a prefix length.

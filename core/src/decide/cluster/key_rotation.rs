@@ -200,10 +200,7 @@ impl ClusterKeyUsage {
     /// Returns the keys that the state still depends on.
     pub fn required_keys(&self) -> impl Iterator<Item = KeyId> {
         let pin_key_ids = self.pin_counts_by_key.keys().filter(|id| !self.pin_keys.contains(id));
-        let mut needed: Vec<KeyId> = self.sealed.keys().chain(pin_key_ids).copied().collect();
-        needed.sort_unstable();
-        needed.dedup();
-        needed.into_iter()
+        self.sealed.keys().chain(pin_key_ids).copied().collect::<BTreeSet<_>>().into_iter()
     }
 }
 

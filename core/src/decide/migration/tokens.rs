@@ -73,11 +73,8 @@ fn migrate(cx: &mut Context<'_>, source: &SourceToken, references: References) -
     if let Some(baseline) =
         existing.baseline.filter(|baseline| baseline.source_fail_count != source_fail_count)
     {
-        put_baseline(
-            cx,
-            &converted.serial,
-            MigratedTokenV1 { source_fail_count, ..Arc::unwrap_or_clone(baseline) },
-        );
+        let baseline = MigratedTokenV1 { source_fail_count, ..Arc::unwrap_or_clone(baseline) };
+        cx.view.put(key::MigratedToken(converted.serial.clone()), baseline);
     }
     Ok(match (existing.is_changed_locally, existing.is_behind) {
         (true, _) => Outcome::ChangedInTessera,
@@ -192,14 +189,10 @@ fn find_baseline(cx: &mut Context<'_>, serial: &Serial) -> Option<Arc<MigratedTo
     cx.view.get(&key::MigratedToken(serial.clone()))
 }
 
-fn put_baseline(cx: &mut Context<'_>, serial: &Serial, baseline: MigratedTokenV1) {
-    cx.view.put(key::MigratedToken(serial.clone()), baseline);
-}
-
 fn store(cx: &mut Context<'_>, source: &SourceToken, converted: ConvertedToken) -> Result<(), Stop> {
     let ConvertedToken { serial, token, usage } = converted;
     let baseline = FieldReader { keyring: cx.facts.keyring, serial: &serial }.baseline(source, &token)?;
-    put_baseline(cx, &serial, baseline);
+    cx.view.put(key::MigratedToken(serial.clone()), baseline);
     cx.view.put_token(&serial, token);
     cx.view.put_usage(&serial, usage);
     Ok(())

@@ -230,16 +230,11 @@ impl Request for ShowInvitationJob {
             let recipients = Arc::unwrap_or_clone(chunk).recipients.into_iter();
             failures.extend(recipients.filter_map(|recipient| Some((recipient.login, recipient.failure?))));
         }
-        let has_open_links = (0..job.chunk_count()).any(|index| {
-            let Some(chunk) = state.stored(&chunk_key(job.id, index)) else {
-                return false;
-            };
-            chunk
-                .recipients
-                .iter()
-                .filter_map(|recipient| recipient.serial.as_ref())
-                .any(|serial| open_invitation(cx, serial).is_some())
-        });
+        let has_open_links =
+            (0..job.chunk_count()).filter_map(|index| state.stored(&chunk_key(job.id, index))).any(|chunk| {
+                let mut serials = chunk.recipients.iter().filter_map(|recipient| recipient.serial.as_ref());
+                serials.any(|serial| open_invitation(cx, serial).is_some())
+            });
         Ok(JobDetails { job, failures, has_open_links })
     }
 }

@@ -232,10 +232,7 @@ fn redacted_error(error: &InvalidAction, action: &str) -> String {
         InvalidAction::Unknown { scope, .. } if action.contains("secret") || has_userinfo => {
             format!("unknown action in scope {scope}; if a secret contains a comma, encode it as %2C")
         }
-        InvalidAction::Unknown { .. }
-        | InvalidAction::Scope(_)
-        | InvalidAction::MissingValue(_)
-        | InvalidAction::InvalidValue { .. } => error.to_string(),
+        InvalidAction::Unknown { .. } | InvalidAction::Other(_) => error.to_string(),
     }
 }
 

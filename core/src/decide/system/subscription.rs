@@ -14,6 +14,8 @@ use crate::settings::Settings;
 const LICENSE_KEY: &str = "license";
 /// For licenses that expire N days after installation, this setting holds the signature prefix and installation date.
 const INSTALL_DATE_KEY: &str = "license_duration";
+/// `DDMMYY`.
+const DATE_FORMAT: &str = "%d%m%y";
 
 /// Length of the signature prefix that identifies a file.
 const SIGNATURE_PREFIX_LEN: usize = 500;
@@ -118,7 +120,11 @@ impl Request for SetSupport {
             return Err(refuse(&problem).into());
         }
         set_plaintext_setting(cx, LICENSE_KEY, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
-        set_secret(cx, INSTALL_DATE_KEY, &format!("{}:{}", signature_prefix(&license), format_date(day)))?;
+        set_secret(
+            cx,
+            INSTALL_DATE_KEY,
+            &format!("{}:{}", signature_prefix(&license), day.format(DATE_FORMAT)),
+        )?;
         mark_modified(cx);
         cx.audit.success = true;
         Ok(())
@@ -159,18 +165,9 @@ fn installation_date(cx: &mut Context<'_>, license: &License) -> Result<UnixMill
     let known = configuration.settings.decrypted_value(INSTALL_DATE_KEY, cx.facts.keyring)?;
     let day = known.as_ref().and_then(|text| {
         let (signature, day) = text.expose().rsplit_once(':')?;
-        (signature == signature_prefix(license)).then(|| parse_date(day)).flatten()
+        (signature == signature_prefix(license)).then(|| UnixMillis::parse(DATE_FORMAT, day)).flatten()
     });
     Ok(day.unwrap_or(cx.facts.now))
-}
-
-/// Formats a date as `DDMMYY`.
-fn format_date(day: UnixMillis) -> String {
-    day.format("%d%m%y")
-}
-
-fn parse_date(text: &str) -> Option<UnixMillis> {
-    UnixMillis::parse("%d%m%y", text)
 }
 
 #[cfg(test)]

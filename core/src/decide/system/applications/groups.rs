@@ -92,8 +92,7 @@ pub(super) fn replies(choices: &[ReplyChoice]) -> Vec<(Option<GroupChoice>, &str
 }
 
 fn is_in_realm(configuration: &Configuration, realm: &RealmName, group: &GroupV1) -> bool {
-    let mut specs = configuration.realms.get(realm).into_iter().flat_map(|realm| &realm.resolvers);
-    specs.any(|spec| name_of(spec) == group.resolver.as_str())
+    configuration.resolvers_of(realm).iter().any(|spec| name_of(spec) == group.resolver.as_str())
 }
 
 fn check_size(parameter: &str, size: usize, max: usize, unit: &str) -> Result<(), Refusal> {

@@ -103,8 +103,7 @@ pub(crate) fn warnings(
     let record = &application.record;
     let mut found = Vec::new();
     let configuration = cx.view.configuration();
-    let specs: &[ResolverSpec] =
-        configuration.realms.get(&record.realm).map_or(&[], |realm| &realm.resolvers);
+    let specs = configuration.resolvers_of(&record.realm);
     if !record.enabled {
         return group_warnings(cx, record, specs);
     }

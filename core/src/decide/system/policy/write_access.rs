@@ -1,11 +1,10 @@
 //! Determines which administrators can edit policies, in order to prevent lockouts.
 
+use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::prelude::*;
-use crate::decide::rights::grants::local_admins;
-use crate::decision::facts::{Administrator, is_api_key};
+use crate::decide::rights::grants::{local_admins, local_identity};
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{Identity, Subject};
-use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::user::AdminLogin;
 
 /// The administrators who can edit policies, ignoring time and client conditions.
@@ -46,15 +45,12 @@ pub(crate) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     let mut writers = PolicyWriters::default();
     let logins = local_admins(cx);
     for login in &logins {
-        if may_write(cx, login.as_str(), None, LOCAL_ADMIN_RESOLVER, false)? {
+        if may_write(cx, Some(local_identity(login.as_str())))? {
             writers.local_admins.push(login.clone());
         }
     }
-    if let Some(caller @ Administrator { login, lowercase_login: folded, resolver, .. }) =
-        &cx.facts.caller.administrator
-    {
-        writers.includes_caller =
-            may_write(cx, login, folded.as_deref(), name_of(resolver), is_api_key(caller))?;
+    if let Some(caller) = &cx.facts.caller.administrator {
+        writers.includes_caller = may_write(cx, PolicyTarget::administrator(caller).user)?;
     }
     let has_others = configuration.admin_resolvers().iter().any(|spec| !is_local_admin_resolver(spec));
     if has_others {
@@ -72,22 +68,8 @@ pub(crate) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     Ok(writers)
 }
 
-fn may_write(
-    cx: &mut Context<'_>,
-    login: &str,
-    folded: Option<&str>,
-    resolver: &str,
-    is_key: bool,
-) -> Result<bool, Stop> {
-    let identity = Identity {
-        login,
-        lowercase_login: folded,
-        // An API key's pseudo realm has the name of its pseudo resolver.
-        realm: Some(if is_key { resolver } else { ADMIN_REALM }),
-        resolver: Some(resolver),
-        entry: None,
-    };
-    let subject = Subject { user: Some(identity), ..Subject::default() };
+fn may_write(cx: &mut Context<'_>, user: Option<Identity<'_>>) -> Result<bool, Stop> {
+    let subject = Subject { user, ..Subject::default() };
     let configuration = cx.view.configuration();
     match configuration.policies.is_set(Scope::System, WRITE.name, &subject, cx) {
         // A policy that cannot be parsed grants nothing.
@@ -103,7 +85,7 @@ mod tests {
     use crate::decide::fixtures::{add_policy_for, as_root, state_with_admins};
     use crate::decide::test_state::TestState;
     use crate::record::{Key, RealmV1, Record, ResolverKind};
-    use crate::resolver::resolver_name::spec;
+    use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
     use crate::user::RealmName;
 
     struct GetPolicyWriters;

@@ -9,6 +9,7 @@ use crate::audit::event::webhook::{encode_secret, signing_key};
 use crate::configuration::fields::proxy;
 use crate::decide::prelude::*;
 use crate::decide::rights::require_sink_rights;
+use crate::decide::system::radius_clients::is_valid_name;
 use crate::decision::ErrorKind;
 use crate::record::{SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
 use crate::secret::constant_time_eq;
@@ -82,8 +83,7 @@ fn existing_sink(
     cx: &mut Context<'_>,
     name: &SinkName,
 ) -> Result<Option<Arc<SinkV1>>, Refusal> {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-    if !(1..=NAME_MAX).contains(&name.as_str().len()) || !name.as_str().bytes().all(is_plain) {
+    if !is_valid_name(name.as_str(), NAME_MAX) {
         return Err(Refusal::invalid("name", text!(error_must_1_name_max_letters, name_max = NAME_MAX)));
     }
     match (cx.view.get(&Key::Sink(name.clone())), change.new) {
