@@ -120,11 +120,8 @@ impl Request for SetSupport {
             return Err(refuse(&problem).into());
         }
         set_plaintext_setting(cx, LICENSE_KEY, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
-        set_secret(
-            cx,
-            INSTALL_DATE_KEY,
-            &format!("{}:{}", signature_prefix(&license), day.format(DATE_FORMAT)),
-        )?;
+        let installed = format!("{}:{}", signature_prefix(&license), day.format(DATE_FORMAT));
+        set_secret(cx, INSTALL_DATE_KEY, &installed)?;
         mark_modified(cx);
         cx.audit.success = true;
         Ok(())

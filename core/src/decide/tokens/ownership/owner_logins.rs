@@ -40,11 +40,8 @@ impl Request for RecordLogins {
                 && let Some(record) = cx.view.get(&key::TokenTrust(serial.clone()))
                 && record.login.is_none()
             {
-                store(
-                    cx,
-                    serial,
-                    TokenTrustV1 { login: Some(login.to_lowercase().into()), ..TokenTrustV1::clone(&record) },
-                );
+                let login = Some(login.to_lowercase().into());
+                store(cx, serial, TokenTrustV1 { login, ..TokenTrustV1::clone(&record) });
             }
         }
         cx.skip_commit();
