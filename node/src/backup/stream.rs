@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::io::{self, Read, Write};
 use std::time::Duration;
 
-use tessera_core::decide::cluster::backup_audit::TakeBackup;
 use tessera_core::decide::cluster::key_rotation::ClusterKeyUsage;
+use tessera_core::decide::cluster::node_registry::AuditClusterCommand;
 use tessera_core::decision::Refusal;
 use tessera_core::decision::facts::Caller;
 use tessera_core::secret::{KeyId, Keyring};
@@ -40,7 +40,8 @@ impl Node {
             let text = text!(error_backup_node_already_in);
             return Err(TaskError::Refused(Refusal::Conflict(text)));
         };
-        self.run(TakeBackup, caller).await?.map_err(TaskError::Refused)?;
+        let description = "full state exported, with secrets encrypted".to_owned();
+        self.run(AuditClusterCommand { description }, caller).await?.map_err(TaskError::Refused)?;
         let state = self.store().barrier().await.map_err(RunError::from)?;
         let (keyring, now) = (self.keyring(), self.store().now());
         let (cluster, node) = (self.config().cluster.id.clone(), self.config().node.id);

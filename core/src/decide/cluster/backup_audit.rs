@@ -1,22 +1,8 @@
-//! Backups. The node streams the state; this module only records the request and its outcome.
+//! Backups. The node streams the state; this module only records that a backup was verified.
 
 pub use tessera_proto::ConfirmBackup;
 
 use crate::decide::prelude::*;
-
-/// `cluster/backup`: records in the audit log that the whole state was exported.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct TakeBackup;
-
-impl Request for TakeBackup {
-    type Reply = ();
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        cx.audit.success = true;
-        cx.note("full state exported, with secrets encrypted");
-        Ok(())
-    }
-}
 
 impl Request for ConfirmBackup {
     type Reply = ();
@@ -42,7 +28,6 @@ mod tests {
     #[test]
     fn only_confirmed_backups_are_recorded() {
         let mut state = as_root();
-        state.run(&TakeBackup).unwrap();
         assert_eq!(last_backup(&state), None);
         state.run(&ConfirmBackup).unwrap();
         assert_eq!(last_backup(&state), Some(state.now));
