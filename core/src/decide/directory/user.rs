@@ -285,7 +285,7 @@ fn find(
     outages: &mut Outages,
 ) -> Result<UserResolution, Stop> {
     let realm = parsed.realm.clone().or_else(|| configuration.settings.default_realm());
-    let realm = realm.or_else(|| realm_of_resolver(configuration, parsed.resolver?));
+    let realm = realm.or_else(|| realms_of_resolver(configuration, parsed.resolver?).next());
     let request_user = || RequestUser { login: to_nfc(parsed.login).into_owned(), realm: realm.clone() };
     let stored = realm.as_ref().and_then(|name| configuration.realms.get_key_value(name));
     let Some((name, record)) = stored.filter(|_| !parsed.login.is_empty()) else {
@@ -343,14 +343,14 @@ fn find(
     }))
 }
 
-/// Returns the first realm that contains the resolver, for requests with `resConf` but no realm.
-fn realm_of_resolver(configuration: &Configuration, resolver: &str) -> Option<RealmName> {
-    let contains = |spec: &ResolverSpec| name_of(spec).eq_ignore_ascii_case(resolver);
-    configuration
-        .realms
-        .iter()
-        .find(|(_, realm)| realm.resolvers.iter().any(contains))
-        .map(|(name, _)| name.clone())
+/// Returns the realms that contain the resolver, for requests with `resConf` but no realm.
+pub(crate) fn realms_of_resolver(
+    configuration: &Configuration,
+    resolver: &str,
+) -> impl Iterator<Item = RealmName> {
+    let is_named = move |spec: &ResolverSpec| name_of(spec).eq_ignore_ascii_case(resolver);
+    let found = configuration.realms.iter().filter(move |(_, realm)| realm.resolvers.iter().any(is_named));
+    found.map(|(name, _)| name.clone())
 }
 
 /// Returns all realms that include the user's resolver, ordered by name.

@@ -1,6 +1,6 @@
 //! Applies policies of scope `enrollment` to new tokens: token limits, PINs and authenticator app labels.
 
-use crate::decide::directory::user::{KnownUser, UserParams};
+use crate::decide::directory::user::{KnownUser, UserParams, realms_of_resolver};
 use crate::decide::pin::store_pin;
 use crate::decide::policy_lookup::{PolicyTarget, named_value, resolve_owner_or_fail, value};
 use crate::decide::prelude::*;
@@ -41,12 +41,7 @@ impl EnrollmentScope {
         let realms = match (user, params.realm(), params.resolver()) {
             (Some(user), _, _) => return Self::for_user(user),
             (None, Some(realm), _) => vec![configuration.canonical_realm(realm)],
-            (None, None, Some(resolver)) => {
-                let contains = |spec| name_of(spec).eq_ignore_ascii_case(resolver);
-                let all = configuration.realms.iter();
-                let found = all.filter(|(_, realm)| realm.resolvers.iter().any(contains));
-                found.map(|(name, _)| name.clone()).collect()
-            }
+            (None, None, Some(resolver)) => realms_of_resolver(&configuration, resolver).collect(),
             (None, None, None) => configuration.settings.default_realm().into_iter().collect(),
         };
         Self { user: None, realms }

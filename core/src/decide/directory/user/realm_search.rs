@@ -38,7 +38,7 @@ impl Outages {
 }
 
 /// Looks up one variant of the login name, which must resolve to exactly one user ID. Returns `None` if no resolver
-/// recognizes it.
+/// recognizes it. A realm that prefers its first resolver stops at the first one that has the login, or is unavailable.
 pub(super) fn find_spelling(
     cx: &mut Context<'_>,
     realm: &RealmName,
@@ -46,64 +46,39 @@ pub(super) fn find_spelling(
     outages: &mut Outages,
     login: &str,
 ) -> Result<Option<UserResolution>, Stop> {
-    if cx.view.configuration().settings.prefers_first_resolver(realm.as_str()) {
-        return find_in_first(cx, realm, resolvers, outages, login);
-    }
+    let stops_at_first = cx.view.configuration().settings.prefers_first_resolver(realm.as_str());
     // Prefetching only helps if there is more than one query.
-    if resolvers.len() > 1 || !has_single_unicode_form(login) {
+    if !stops_at_first && (resolvers.len() > 1 || !has_single_unicode_form(login)) {
         let answering: Vec<_> =
             resolvers.iter().copied().filter(|spec| !outages.silent.contains_key(spec)).collect();
         prefetch_login(cx, &answering, login)?;
     }
-    let ambiguous = || UserResolution::Ambiguous(requested(login, realm));
+    let requested = || RequestUser { login: to_nfc(login).into_owned(), realm: Some(realm.clone()) };
     let mut found: Option<(Owner, Arc<UserEntry>)> = None;
     let mut aliases = Vec::new();
     for &spec in resolvers {
         let entry = match outages.match_login(cx, spec, login)? {
             LoginMatch::One(UserLookup::Entry(entry)) => entry,
+            // A later resolver could have a namesake, or the same user under weaker policies.
+            LoginMatch::One(UserLookup::Unavailable(outage)) if stops_at_first => {
+                return Ok(Some(UserResolution::Unavailable(requested(), outage)));
+            }
             LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable(_)) => continue,
             // The login name is ambiguous, so there is no way to tell which of the matching users is meant.
-            LoginMatch::Ambiguous => return Ok(Some(ambiguous())),
+            LoginMatch::Ambiguous => return Ok(Some(UserResolution::Ambiguous(requested()))),
         };
         let owner = entry.account_in(spec);
         if let Some((earlier, _)) = found.replace((owner, entry)) {
             if found.as_ref().is_some_and(|(now, _)| now.user_id != earlier.user_id) {
-                return Ok(Some(ambiguous()));
+                return Ok(Some(UserResolution::Ambiguous(requested())));
             }
             aliases.push(earlier);
+        }
+        if stops_at_first {
+            break;
         }
     }
     Ok(found.map(|(owner, entry)| {
         UserResolution::Known(KnownUser { aliases, ..KnownUser::new(entry, owner, realm.clone(), login) })
     }))
-}
-
-/// Stops at the first resolver that has the login. An outage also ends the search, because a later resolver could have
-/// a namesake, or the same user under weaker policies.
-fn find_in_first(
-    cx: &mut Context<'_>,
-    realm: &RealmName,
-    resolvers: &[&ResolverSpec],
-    outages: &mut Outages,
-    login: &str,
-) -> Result<Option<UserResolution>, Stop> {
-    for &spec in resolvers {
-        let resolution = match outages.match_login(cx, spec, login)? {
-            LoginMatch::One(UserLookup::Absent) => continue,
-            LoginMatch::One(UserLookup::Entry(entry)) => {
-                let owner = entry.account_in(spec);
-                UserResolution::Known(KnownUser::new(entry, owner, realm.clone(), login))
-            }
-            LoginMatch::One(UserLookup::Unavailable(outage)) => {
-                UserResolution::Unavailable(requested(login, realm), outage)
-            }
-            LoginMatch::Ambiguous => UserResolution::Ambiguous(requested(login, realm)),
-        };
-        return Ok(Some(resolution));
-    }
-    Ok(None)
-}
-
-fn requested(login: &str, realm: &RealmName) -> RequestUser {
-    RequestUser { login: to_nfc(login).into_owned(), realm: Some(realm.clone()) }
 }
