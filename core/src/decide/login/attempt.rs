@@ -45,7 +45,7 @@ use crate::decide::password::has_encoding_errors;
 use crate::decide::pin::{PinCheck, PinOtpSplit};
 use crate::decide::prelude::*;
 use crate::decide::protection;
-use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
+use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::facts::Answer;
 use crate::policy::value::OtpPinMode;
@@ -177,17 +177,18 @@ impl<'a> TokenChecker<'a> {
             self.skip_reason = Some(FailureReason::UnfamiliarNetwork);
             return Ok(());
         }
-        let usage = lockout::effective_usage(&token, cx.view.usage(serial), cx.facts.now);
+        let mut usage = lockout::effective_usage(&token, cx.view.usage(serial), cx.facts.now);
         let LoginInput { auth, is_second_step, .. } = self.login;
         let realm = auth.user.filter(|_| !is_second_step).map(|user| &user.realm);
         let usage_context = UsageContext { now: cx.facts.now, realm, entry: auth.entry };
         let limits = match find_unusable_reason(&token, &usage, usage_context) {
             Ok(None) => UsageLimits::from_info(&token.info),
             Ok(Some(unusable)) => {
-                if !retire(cx, self.login.auth.user, serial, &token, unusable)? {
-                    self.skip(cx, (serial, &token), usage, unusable)?;
-                } else {
-                    self.skip_reason = unusable.reason().or(self.skip_reason);
+                let is_deleted = retire(cx, auth.user, serial, &token, unusable)?;
+                self.skip_reason = unusable.reason().or(self.skip_reason);
+                if !is_deleted && unusable.counts_as_failure() {
+                    lockout::record_failure(cx, auth.user, (serial, &token), &mut usage)?;
+                    cx.view.put(key::Usage(serial.clone()), usage);
                 }
                 return Ok(());
             }
@@ -221,21 +222,6 @@ impl<'a> TokenChecker<'a> {
             Ok(candidate) => self.candidates.push(candidate),
             // An unusable token must not prevent the user from logging in with another token.
             Err(error) => cx.note(&format!("token {serial}: {error}")),
-        }
-        Ok(())
-    }
-
-    fn skip(
-        &mut self,
-        cx: &mut Context<'_>,
-        (serial, token): (&Serial, &TokenV1),
-        mut usage: Arc<UsageV1>,
-        reason: UnusableReason,
-    ) -> Result<(), Stop> {
-        self.skip_reason = reason.reason().or(self.skip_reason);
-        if reason.counts_as_failure() {
-            lockout::record_failure(cx, self.login.auth.user, (serial, token), &mut usage)?;
-            cx.view.put(key::Usage(serial.clone()), usage);
         }
         Ok(())
     }

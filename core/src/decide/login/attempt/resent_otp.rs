@@ -3,7 +3,6 @@
 
 use super::{Candidate, Context, Interruption, TokenChecker};
 use crate::decision::Stop;
-use crate::policy::value::OtpPinMode;
 use crate::token::{AnsweredChallenge, Attempt, skipped_otps};
 
 pub(super) fn audit_note(replayed: &Candidate) -> &'static str {
@@ -45,7 +44,7 @@ impl TokenChecker<'_> {
         }
         let split = self.split(subject);
         Ok(self.is_last_accepted_otp(cx, subject, split.otp)?
-            && (self.pin_check.mode() == OtpPinMode::Password || self.accepts_pin(cx, subject, &split)?))
+            && (self.uses_password() || self.accepts_pin(cx, subject, &split)?))
     }
 
     fn is_last_accepted_otp(

@@ -44,30 +44,15 @@ impl TokenChecker<'_> {
         }
         let challenges = self.open_challenges(cx, subject);
         let split = self.split(subject);
-        let has_pin = match subject.rules().profile().response_mode {
-            ResponseMode::WhileChallengeOpen => {
-                self.accepts_response_pin(cx, subject, &split, &challenges)?
-            }
-            ResponseMode::OptionalPin if !split.pin.is_empty() => {
-                if !self.accepts_response_pin(cx, subject, &split, &challenges)? {
-                    let is_unchecked = self.pin_check.resolver_unavailable();
-                    return Ok(if is_unchecked {
-                        CheckResult::Unavailable
-                    } else {
-                        CheckResult::WrongAnswer
-                    });
-                }
-                true
-            }
-            ResponseMode::ByTransaction
-            | ResponseMode::Anytime
-            | ResponseMode::OptionalPin
-            | ResponseMode::OnPhone => false,
-        };
+        let mode = subject.rules().profile().response_mode;
+        let needs_pin = mode == ResponseMode::OptionalPin && !split.pin.is_empty();
+        let has_pin = (needs_pin || mode == ResponseMode::WhileChallengeOpen)
+            && self.accepts_response_pin(cx, subject, &split, &challenges)?;
         let otp = match self.login.transaction {
             _ if has_pin => split.otp,
             // The password is sent only along with a correct OTP.
             _ if self.pin_check.resolver_unavailable() => return Ok(CheckResult::Unavailable),
+            _ if needs_pin => return Ok(CheckResult::WrongAnswer),
             Some(_) if !challenges.is_empty() => self.login.submitted.expose(),
             _ => return Ok(CheckResult::Invalid),
         };

@@ -117,13 +117,11 @@ impl TokenChecker<'_> {
         if profile.modes == LoginModes::Challenge && profile.response_mode != ResponseMode::Anytime {
             return matches!(candidate.result, CheckResult::WrongAnswer);
         }
-        let token = candidate.otp_token();
-        let split =
-            rules.split(token, self.pin_check.mode(), self.prepend_pin, self.login.submitted.expose());
+        let split = self.split(candidate);
         if split.pin_only {
             return !split.pin.is_empty();
         }
-        OtpFormat::for_token(token)
+        OtpFormat::for_token(candidate.otp_token())
             .is_some_and(|format| format.matches(rules.normalize_otp(split.otp).expose()))
     }
 }
