@@ -74,11 +74,8 @@ pub(crate) fn verify(cx: &mut Context<'_>, user: &KnownUser, password: &str) -> 
     let Some(question) = question(cx, &user.owner, password) else { return Ok(PasswordResult::NotAccepted) };
     if let Some(assumption) = cx.assumption() {
         assumption.first_factor = Some(FirstFactor::Password);
-        return Ok(user
-            .entry
-            .account
-            .restriction
-            .map_or(PasswordResult::Correct, |_| PasswordResult::NotAccepted));
+        let is_restricted = user.entry.account.restriction.is_some();
+        return Ok(if is_restricted { PasswordResult::NotAccepted } else { PasswordResult::Correct });
     }
     let result = check(cx, question)?;
     if !result.is_correct() {

@@ -118,12 +118,13 @@ impl Record {
     #[must_use]
     #[expect(clippy::wildcard_enum_match_arm, reason = "only tokens have a PIN")]
     pub fn pin_hash(&self) -> Option<&PinHash> {
-        match self {
-            Self::Token(token) => hashed(&token.pin),
-            Self::Undo(entry) => hashed(&entry.token.pin),
+        let pin = match self {
+            Self::Token(token) => &token.pin,
+            Self::Undo(entry) => &entry.token.pin,
             // Stored replies also contain a `PinHash`, but can be ignored because they expire after a minute.
-            _ => None,
-        }
+            _ => return None,
+        };
+        if let Pin::Hashed(hash) = pin { Some(hash) } else { None }
     }
 }
 
@@ -137,13 +138,6 @@ pub fn provider_encryption_context(channel: Channel, name: &ProviderName) -> Str
 #[must_use]
 pub fn provider_password_context(provider: &str) -> String {
     format!("{provider}/managed")
-}
-
-const fn hashed(pin: &Pin) -> Option<&PinHash> {
-    match pin {
-        Pin::Hashed(hash) => Some(hash),
-        Pin::Unset | Pin::Reversible(_) | Pin::Foreign(_) => None,
-    }
 }
 
 fn visit_token<E>(token: &mut TokenV1, serial: &str, visit: FieldVisitor<'_, E>) -> Result<(), E> {

@@ -64,10 +64,6 @@ impl EnrollmentScope {
         Ok(Self { user, realms })
     }
 
-    fn with_realms(&self, realms: &[RealmName]) -> Self {
-        Self { user: self.user.clone(), realms: realms.to_vec() }
-    }
-
     /// Returns the subject for policy lookups in `realm`.
     pub(crate) fn subject<'w>(&'w self, realm: &'w RealmName) -> PolicyTarget<'w> {
         match &self.user {
@@ -169,8 +165,7 @@ pub(crate) fn check_realm_limits(
     incoming: &BTreeSet<Serial>,
     realms: &[RealmName],
 ) -> Result<(), Stop> {
-    let policy_scope = policy_scope.with_realms(realms);
-    for realm in &policy_scope.realms {
+    for realm in realms {
         let Some(max) = value(cx, &TOKENCOUNT, policy_scope.subject(realm))? else { continue };
         let count = count_active_tokens(cx, realm, incoming).saturating_add(incoming.len());
         if i64::try_from(count).unwrap_or(i64::MAX) > max {
@@ -242,11 +237,8 @@ pub(crate) fn stored_pin(
     pin: &SecretText,
     storage: PinStorage<'_>,
 ) -> Result<Pin, Stop> {
-    let effective_scope = if storage.realms.is_empty() {
-        policy_scope.clone()
-    } else {
-        policy_scope.with_realms(storage.realms)
-    };
+    let realms = if storage.realms.is_empty() { policy_scope.realms.as_slice() } else { storage.realms };
+    let effective_scope = EnrollmentScope { user: policy_scope.user.clone(), realms: realms.to_vec() };
     let policy_encrypts = effective_scope.values(cx, &OTP_PIN_ENCRYPT)?.contains(&1);
     Ok(store_pin(cx, serial, pin.expose(), storage.reversible || policy_encrypts)?)
 }

@@ -153,14 +153,12 @@ impl LoginUser {
     ) -> Result<Self, Stop> {
         let has_only_user =
             params.realm().is_none() && params.resolver().is_none() && !params.user.is_empty();
-        let realm = match transaction.filter(|_| has_only_user) {
-            Some(transaction) => challenged_realm(cx, source, transaction, params.user.trim())?,
-            None => None,
-        };
-        match realm {
-            Some(realm) => Self::find(cx, &UserParams { realm: Some(realm.to_string()), ..params.clone() }),
-            None => Self::find(cx, params),
+        if let Some(transaction) = transaction.filter(|_| has_only_user)
+            && let Some(realm) = challenged_realm(cx, source, transaction, params.user.trim())?
+        {
+            return Self::find(cx, &UserParams { realm: Some(realm.to_string()), ..params.clone() });
         }
+        Self::find(cx, params)
     }
 
     pub(crate) fn record_login(&self, cx: &mut Context<'_>) {

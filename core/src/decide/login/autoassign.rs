@@ -27,7 +27,6 @@ use crate::policy::catalogue::enrollment::{
     IGNORE_AUTOASSIGNMENT_PIN,
 };
 use crate::policy::value::OtpPinMode;
-use crate::settings::Settings;
 use crate::state::stored_tokens;
 use crate::token::{Attempt, Proof, Verification, autoassignment_query, is_accepted};
 
@@ -184,8 +183,12 @@ fn unique_match(
     let settings = &configuration.settings;
     let mut found: Option<TokenMatch> = None;
     for (serial, token) in unassigned_tokens(cx, realm, check, is_identifiable_by_otp) {
-        let parts = token.token_type.rules().split(&token, mode, settings.prepends_pin(), submitted.expose());
-        let Some((usage, proof)) = verify_otp(cx, settings, (&serial, &token), parts.otp) else { continue };
+        let Some(usage) = usage_if_usable(cx, (&serial, &token)) else { continue };
+        let rules = token.token_type.rules();
+        let parts = rules.split(&token, mode, settings.prepends_pin(), submitted.expose());
+        let otp = rules.normalize_otp(parts.otp);
+        let attempt = Attempt::standalone((&serial, &*token, &*usage), otp.expose(), &cx.facts, settings);
+        let Ok(Verification::Accepted(proof)) = rules.verify(&attempt) else { continue };
         if found.is_some() {
             cx.note("not assigned: the OTP matches several tokens");
             return None;
@@ -292,20 +295,6 @@ fn usage_if_usable(cx: &Context<'_>, (serial, token): (&Serial, &TokenV1)) -> Op
     let usage = cx.view.untracked_state().usage(serial);
     let usage_context = UsageContext { now: cx.facts.now, realm: None, entry: EntryPoint::Validate };
     matches!(find_unusable_reason(token, &usage, usage_context), Ok(None)).then_some(usage)
-}
-
-/// Verifies an OTP against a token. Returns `None` if it does not match or the token is unusable.
-fn verify_otp(
-    cx: &Context<'_>,
-    settings: &Settings,
-    (serial, token): (&Serial, &TokenV1),
-    otp: &str,
-) -> Option<(Arc<UsageV1>, Proof)> {
-    let usage = usage_if_usable(cx, (serial, token))?;
-    let otp = token.token_type.rules().normalize_otp(otp);
-    let attempt = Attempt::standalone((serial, token, &usage), otp.expose(), &cx.facts, settings);
-    let Ok(Verification::Accepted(proof)) = token.token_type.rules().verify(&attempt) else { return None };
-    Some((usage, proof))
 }
 
 /// Assigns the token, sets `pin` if given, and accepts the login. Returns `None` if a token limit would be exceeded.

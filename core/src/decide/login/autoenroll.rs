@@ -42,7 +42,9 @@ pub(crate) fn try_with_password(
     check: &Check,
     ownership: TokenOwnership,
 ) -> Result<Option<Verdict>, Stop> {
-    let Some(types) = offered_types(cx, user, ownership)? else { return Ok(None) };
+    let Some(list) = value(cx, &AUTOENROLLMENT, PolicyTarget::user(user))? else { return Ok(None) };
+    let types = if ownership.permits(cx, user, &AUTOENROLLMENT)? { parse_types(&list) } else { None };
+    let Some(types) = types else { return Ok(None) };
     cx.record_rule(TokenlessRule::Enrollment);
     let auth = AuthContext::new(cx, &check.source, Some(user));
     let Some(init) = types.into_iter().find_map(|token_type| enrollment_params(user, token_type)) else {
@@ -104,15 +106,6 @@ fn challenge_new_token(
     let used = UsedToken::record(cx, &token.serial, token.token.token_type);
     append_audit_detail(cx, "enrolled automatically, challenge created");
     Ok(Verdict { challenge: Some(challenge), token: Some(used), ..Verdict::default() })
-}
-
-fn offered_types(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    ownership: TokenOwnership,
-) -> Result<Option<Vec<TokenType>>, Stop> {
-    let Some(list) = value(cx, &AUTOENROLLMENT, PolicyTarget::user(user))? else { return Ok(None) };
-    Ok(if ownership.permits(cx, user, &AUTOENROLLMENT)? { parse_types(&list) } else { None })
 }
 
 /// Returns true if an enrollment started at login may be completed: the user must still have no second factor.

@@ -140,12 +140,8 @@ impl DryRun {
         configuration: &Arc<Configuration>,
         answers: &[(Question, Answer)],
     ) -> Result<Report, Stop> {
-        let login = SimulatedLogin::new(
-            cx.view.untracked_state(),
-            configuration,
-            Facts { answers, ..cx.facts },
-            self,
-        );
+        let facts = Facts { answers, ..cx.facts };
+        let login = SimulatedLogin::new(cx.view.untracked_state(), configuration, facts, self);
         match login.map_err(Stop::from).and_then(|login| evaluate_anywhere(login, configuration)) {
             Err(Stop::Refuse(refusal)) => Ok(Report {
                 outcome: refusal.into(),

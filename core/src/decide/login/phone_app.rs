@@ -3,8 +3,8 @@
 use super::attempt::{LoginInput, append_audit_detail, check_tokens};
 use crate::algo::phone::{PairingResponse, PhoneError, partition_of};
 use crate::decide::auth_context::AuthContext;
+use crate::decide::challenge;
 use crate::decide::challenge::origin::Responder;
-use crate::decide::challenge::{self, StoredChallenge};
 use crate::decide::prelude::*;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::token::phone::pairing::{self, existing_key};
@@ -239,9 +239,13 @@ impl Request for PrivacyideaPushResponse {
                 cx.audit.success = found.record.confirmed == Some(true);
                 return Ok(PushResponseResult { is_accepted: cx.audit.success, code: None });
             }
-            let code = Phone::code(cx.facts.keyring, &request).map_err(Stop::from)?;
-            if let Some(code) = code {
-                return show_code(cx, &serial, &found, request, code);
+            if let Some(code) = Phone::code(cx.facts.keyring, &request).map_err(Stop::from)? {
+                // The login completes when the user enters this code at the login prompt.
+                challenge::replace_data(cx, &found, &request.mark_code_shown());
+                audit_tokens(cx, std::slice::from_ref(&serial))?;
+                cx.audit.success = true;
+                append_audit_detail(cx, "the phone shows a code");
+                return Ok(PushResponseResult { is_accepted: true, code: Some(code) });
             }
         }
         if !found.record.open {
@@ -249,13 +253,10 @@ impl Request for PrivacyideaPushResponse {
             return Ok(PushResponseResult::default());
         }
         let signature = Some(self.signature.clone());
-        let response = match self.is_declined {
-            true => {
-                PushResponse { reject: signature, reason: self.reason.clone(), ..PushResponse::default() }
-            }
-            false => {
-                PushResponse { accept: signature, answer: self.answer.clone(), ..PushResponse::default() }
-            }
+        let response = if self.is_declined {
+            PushResponse { reject: signature, reason: self.reason.clone(), ..PushResponse::default() }
+        } else {
+            PushResponse { accept: signature, answer: self.answer.clone(), ..PushResponse::default() }
         };
         let is_accepted = verify_response(cx, &found.id, &serial, &response)?;
         Ok(PushResponseResult { is_accepted, code: None })
@@ -271,21 +272,6 @@ impl PrivacyideaPushResponse {
         };
         !self.is_declined && phone.verify_signature(&text, &self.signature)
     }
-}
-
-/// Returns a code for the phone to display. The login completes when the user enters it at the login prompt.
-fn show_code(
-    cx: &mut Context<'_>,
-    serial: &Serial,
-    found: &StoredChallenge,
-    request: PushChallengeData,
-    code: String,
-) -> Result<PushResponseResult, Stop> {
-    challenge::replace_data(cx, found, &request.mark_code_shown());
-    audit_tokens(cx, std::slice::from_ref(serial))?;
-    cx.audit.success = true;
-    append_audit_detail(cx, "the phone shows a code");
-    Ok(PushResponseResult { is_accepted: true, code: Some(code) })
 }
 
 /// Reports a phone's new push service address. Tessera does not use the address, but the app expects an acknowledgment.
