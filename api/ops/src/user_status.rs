@@ -34,7 +34,7 @@ pub fn filter(realm: Option<&str>, sent: &proto::UserFilter) -> UserFilter {
 pub fn all_users(sent: &proto::ListUserStatus) -> ListUserStatus {
     ListUserStatus {
         filter: filter(sent.realm.as_deref(), &sent.filter),
-        status: UserStatus::ALL.into_iter().find(|status| sent.status.as_deref() == Some(status.name())),
+        status: sent.status.as_deref().and_then(UserStatus::named),
         offset: 0,
         limit: usize::MAX,
         refresh: sent.refresh,

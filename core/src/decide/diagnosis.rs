@@ -316,7 +316,11 @@ fn inspect_password(
     report: &Report,
     found: &mut Diagnosis,
 ) -> Result<Option<DiagnosisReason>, Stop> {
-    found.password_problem = find_restriction(user);
+    let restriction = user.entry.account.restriction.map(AccountRestriction::reason);
+    // The lesser reasons reject every login, so they are not problems of the password.
+    found.password_problem = restriction
+        .and_then(DiagnosisReason::for_failure)
+        .filter(|reason| *reason >= DiagnosisReason::AccountLocked);
     let resolver = resolver_ref(cx, &user.owner.resolver).filter(|resolver| {
         matches!(resolver.definition.kind, ResolverKind::Passwd | ResolverKind::Sql)
             && resolver.spec.resolver().as_str() != crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER
@@ -346,18 +350,6 @@ fn reject_password_login(outcome: &mut Outcome) {
 
 fn needs_password(outcome: &Outcome) -> bool {
     matches!(outcome, Outcome::Accepted(accepted) if accepted.first_factor == Some(FirstFactor::Password))
-}
-
-fn find_restriction(user: &KnownUser) -> Option<DiagnosisReason> {
-    match user.entry.account.restriction? {
-        AccountRestriction::Locked => Some(DiagnosisReason::AccountLocked),
-        AccountRestriction::PasswordExpired => Some(DiagnosisReason::PasswordExpired),
-        AccountRestriction::PasswordMustChange => Some(DiagnosisReason::PasswordMustChange),
-        AccountRestriction::Disabled
-        | AccountRestriction::Expired
-        | AccountRestriction::LogonHours
-        | AccountRestriction::Workstation => None,
-    }
 }
 
 #[cfg(test)]

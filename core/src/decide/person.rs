@@ -36,7 +36,7 @@ named_enum! {
 }
 
 /// A person's state in one realm.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PersonStatus {
     pub reason: Reason,
     /// The resolver that the reason is about, unless it is the user's own.
@@ -84,16 +84,8 @@ impl PersonStatus {
         (!suspended.is_empty()).then(|| Self { suspended, ..Self::because(Reason::Departed) })
     }
 
-    pub(crate) const fn because(reason: Reason) -> Self {
-        Self {
-            reason,
-            resolver: None,
-            is_elsewhere: false,
-            block: None,
-            blocked_as: None,
-            suspended: Vec::new(),
-            accounts: Vec::new(),
-        }
+    pub(crate) fn because(reason: Reason) -> Self {
+        Self { reason, ..Self::default() }
     }
 
     #[must_use]

@@ -4,40 +4,29 @@ use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::person::{block, departure};
 use crate::decide::prelude::*;
 use crate::decide::tokens::state::{TokenState, TokenStates};
+use crate::named_enum;
 use crate::record::{SessionStage, SessionV1, TokenHead};
 
-/// If a user's tokens, links and blocks imply several statuses, the one declared last applies.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum UserStatus {
-    #[default]
-    NotEnrolled,
-    /// The user has tokens, but none that works, or their directory account is disabled or expired.
-    Disabled,
-    /// The user has a valid enrollment link, and no token that works.
-    Invited,
-    /// A token is locked after too many failures, and no other token is usable.
-    Locked,
-    Enrolled,
-    Blocked,
+named_enum! {
+    /// If a user's tokens, links and blocks imply several statuses, the one declared last applies.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+    pub enum UserStatus {
+        #[default]
+        NotEnrolled = "not_enrolled",
+        /// The user has tokens, but none that works, or their directory account is disabled or expired.
+        Disabled = "disabled",
+        /// The user has a valid enrollment link, and no token that works.
+        Invited = "invited",
+        /// A token is locked after too many failures, and no other token is usable.
+        Locked = "locked",
+        Enrolled = "enrolled",
+        Blocked = "blocked",
+    }
 }
 
 impl UserStatus {
-    /// All statuses, in display order.
-    pub const ALL: [Self; 6] =
+    pub const DISPLAY_ORDER: [Self; 6] =
         [Self::NotEnrolled, Self::Invited, Self::Enrolled, Self::Locked, Self::Disabled, Self::Blocked];
-
-    /// Returns the name used in URLs, the API and exports.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::NotEnrolled => "not_enrolled",
-            Self::Invited => "invited",
-            Self::Enrolled => "enrolled",
-            Self::Locked => "locked",
-            Self::Disabled => "disabled",
-            Self::Blocked => "blocked",
-        }
-    }
 
     /// Returns one user's status. Lists gather the same facts for all users at once.
     pub(crate) fn load(cx: &mut Context<'_>, user: &KnownUser) -> Result<Self, Stop> {

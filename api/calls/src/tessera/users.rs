@@ -40,7 +40,7 @@ pub(crate) async fn list_status(call: Call, request: proto::ListUserStatus) -> R
     Ok(reply::value(proto::UserStatusList {
         users: page.rows.iter().map(user_with_status).collect(),
         total: page.total,
-        counts: UserStatus::ALL
+        counts: UserStatus::DISPLAY_ORDER
             .map(|status| (status.name().to_owned(), page.counts.get(Some(status))))
             .into(),
         without_email: page.without_email,

@@ -195,7 +195,7 @@ impl UsersPage<'_> {
     fn status_chips(&self) -> Html {
         html! {
             nav.chips aria-label=(self.ctx.say(msg::common_status)) {
-                @for status in [None].into_iter().chain(UserStatus::ALL.map(Some)) {
+                @for status in [None].into_iter().chain(UserStatus::DISPLAY_ORDER.map(Some)) {
                     @let (count, is_current) = (self.found.counts.get(status), status == self.status);
                     @if is_current || count > 0 || !matches!(status, Some(UserStatus::Disabled | UserStatus::Blocked)) {
                         a.chip href=(list_url(self.filter, status)) aria-current=[is_current.then_some("true")] data-part="found" {

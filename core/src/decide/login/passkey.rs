@@ -18,7 +18,7 @@ use crate::decide::enrollment::passkey_standing;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
 use crate::decide::prelude::*;
 use crate::policy::catalogue::enrollment::FIDO2_ORIGINS;
-use crate::policy::value::{ActionValue, OtpPinMode, words};
+use crate::policy::value::{OtpPinMode, words};
 use crate::record::{ChallengeV1, RevocationV1};
 use crate::secret::{SealError, constant_time_eq};
 use crate::text::base64url;
@@ -395,10 +395,9 @@ impl Request for RelatedOrigins {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<String>, Stop> {
         let configuration = cx.view.configuration();
         let mut origins: Vec<String> = Vec::new();
-        for policy in configuration.policies.iter().filter(|policy| policy.fields.active) {
-            let raw = policy.parsed_actions().ok().and_then(|items| items.get(FIDO2_ORIGINS.name));
-            let text = raw.filter(|_| policy.scope == Some(Scope::Enrollment)).and_then(Box::<str>::read);
-            origins.extend(words(&text.unwrap_or_default()).map(str::to_owned));
+        for text in configuration.policies.active().filter_map(|policy| policy.explicit_value(&FIDO2_ORIGINS))
+        {
+            origins.extend(words(&text).map(str::to_owned));
         }
         origins.sort_unstable();
         origins.dedup();

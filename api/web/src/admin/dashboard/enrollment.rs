@@ -61,7 +61,7 @@ fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: 
             }
             (share_bar(counts.token_holders, counts.total()))
             p.breakdown.small.soft {
-                @for status in UserStatus::ALL {
+                @for status in UserStatus::DISPLAY_ORDER {
                     @let (count, label) = (counts.get(Some(status)), status_label(language, status).1.to_lowercase());
                     @if count > 0 { a href={ (url) "&status=" (status.name()) } { (language.number(count)) " " (label) } }
                 }
