@@ -204,6 +204,11 @@ impl UserEntry {
         self.multi_valued.get(attribute).map(Vec::as_slice).or_else(one)
     }
 
+    /// Returns an attribute's trimmed value, unless it is missing or blank.
+    pub(crate) fn attribute(&self, name: &str) -> Option<&str> {
+        self.attributes.get(name).map(|text| text.trim()).filter(|text| !text.is_empty())
+    }
+
     /// Returns true if this is one of the entry's logins, in any case and Unicode form.
     pub(crate) fn has_login(&self, login: &str) -> bool {
         let fold = |text: &str| to_nfc(&text.to_lowercase()).into_owned();

@@ -131,10 +131,7 @@ pub(crate) fn parse_types(list: &str) -> Option<Vec<TokenType>> {
 
 /// Builds the enrollment parameters. Returns `None` if the user lacks the required phone number or email address.
 fn enrollment_params(user: &KnownUser, token_type: TokenType) -> Option<Init> {
-    let attribute = |name: &str| {
-        let text = user.entry.attributes.get(name)?.trim();
-        (!text.is_empty()).then(|| text.to_owned())
-    };
+    let attribute = |name: &str| user.entry.attribute(name).map(str::to_owned);
     let seed = SeedSource { provided: None, generate: token_type == TokenType::Totp };
     let (phone, email_address) = if needs_device_setup(token_type) {
         (None, None)

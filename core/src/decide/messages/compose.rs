@@ -47,12 +47,6 @@ impl Recipient {
             None => PolicyTarget { user: None, realm: self.realm.as_ref() },
         }
     }
-
-    /// Returns a user attribute unless it is missing or blank.
-    pub(super) fn attribute(&self, name: &str) -> Option<&str> {
-        let text = self.user.as_ref()?.entry.attributes.get(name)?.trim();
-        (!text.is_empty()).then_some(text)
-    }
 }
 
 const fn provider_action(channel: Channel) -> &'static Action<Box<str>> {
@@ -140,7 +134,7 @@ pub fn address(
     let is_dynamic = token_address.is_empty()
         && token_info::text(&token.info, flag)
             .is_some_and(|text| text == "1" || text.eq_ignore_ascii_case("true"));
-    let user_address = match recipient.attribute(attribute) {
+    let user_address = match recipient.user.as_ref().and_then(|user| user.entry.attribute(attribute)) {
         Some(text) if is_dynamic || is_on(cx, action, recipient.policy_subject())? => Some(text),
         Some(_) | None => None,
     };

@@ -85,18 +85,18 @@ pub(crate) fn compose_link_email(
     link: &SecretText,
     hours: u64,
 ) -> Result<Option<PreparedMessage>, Stop> {
-    let (template, recipient) = (load_template(cx, kind), Recipient::user(user));
+    let template = load_template(cx, kind);
     let names: Vec<&str> =
-        ["givenname", "surname"].into_iter().filter_map(|name| recipient.attribute(name)).collect();
+        ["givenname", "surname"].into_iter().filter_map(|name| user.entry.attribute(name)).collect();
     let name = if names.is_empty() { user.login.clone() } else { names.join(" ") };
     let text = template.with_values(&[
         ("name", &name),
-        ("givenname", recipient.attribute("givenname").unwrap_or(&name)),
+        ("givenname", user.entry.attribute("givenname").unwrap_or(&name)),
         ("username", &user.login),
         ("realm", user.realm.as_str()),
         ("validity", &template.validity(hours)),
     ]);
-    match providers(cx, Channel::Email, &recipient) {
+    match providers(cx, Channel::Email, &Recipient::user(user)) {
         Err(Stop::Refuse(_)) => Ok(None),
         found => Ok(address_email(user, found?, (serial.as_str(), id), text, link.clone())),
     }
@@ -115,7 +115,7 @@ fn address_email(
     secret: SecretText,
 ) -> Option<PreparedMessage> {
     let content = Content {
-        to: Recipient::user(user).attribute("email")?.to_owned(),
+        to: user.entry.attribute("email")?.to_owned(),
         otp: secret,
         serial: serial.to_owned(),
         transaction: id.to_string(),

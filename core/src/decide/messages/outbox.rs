@@ -140,10 +140,8 @@ pub(crate) fn send_pin_email(
     user: &KnownUser,
     (serial, pin): (&Serial, &SecretText),
 ) -> Result<(), Stop> {
-    let to = user.entry.attributes.get("email").map(|text| text.trim()).unwrap_or_default();
-    if to.is_empty() {
-        return Err(Refusal::Conflict(text!(error_failed_send_token_pin)).into());
-    }
+    let to =
+        user.entry.attribute("email").ok_or_else(|| Refusal::Conflict(text!(error_failed_send_token_pin)))?;
     let id = fresh_id(cx, 0)?;
     let text = MailText {
         subject: Some(PIN_EMAIL_SUBJECT.into()),

@@ -56,8 +56,7 @@ impl UserClaims {
         scopes: ScopesV1,
     ) -> Result<Self, Stop> {
         let attribute = |name: &str, is_granted: bool| {
-            let value = user.entry.attributes.get(name)?.trim();
-            (is_granted && !value.is_empty()).then(|| value.to_owned())
+            user.entry.attribute(name).filter(|_| is_granted).map(str::to_owned)
         };
         let (given_name, family_name) =
             (attribute("givenname", scopes.profile), attribute("surname", scopes.profile));

@@ -57,7 +57,7 @@ pub(super) fn prepare(
     {
         return Ok(Preparation::Fail(InvitationFailure::Administrator));
     }
-    if user.entry.attributes.get("email").is_none_or(|address| address.trim().is_empty()) {
+    if user.entry.attribute("email").is_none() {
         return Ok(Preparation::Fail(InvitationFailure::NoAddress));
     }
     let secret = link_secret(cx, job, &user.owner)?;

@@ -327,8 +327,7 @@ pub(super) fn stored_address(
     user: &KnownUser,
     token_type: TokenType,
 ) -> Option<(&'static Action<i64>, &str)> {
-    let attribute =
-        |name: &str| user.entry.attributes.get(name).map(|text| text.trim()).filter(|text| !text.is_empty());
+    let attribute = |name: &str| user.entry.attribute(name);
     if token_type == TokenType::Sms {
         return Some((&EDIT_SMS, attribute("mobile").or_else(|| attribute("phone")).unwrap_or_default()));
     }
