@@ -17,7 +17,7 @@ pub(crate) mod user_listing;
 use std::borrow::Cow;
 
 use crate::decide::prelude::*;
-use crate::decision::availability::Outage;
+use crate::decision::availability::{Outage, unavailable_resolver};
 use crate::decision::facts::{Answer, LongList, SearchTerm, SerialPage};
 use crate::resolver::resolver_name::ResolverRef;
 use crate::user::AdminLogin;
@@ -35,6 +35,17 @@ pub enum UserLookup {
     Absent,
     /// The resolver is unreachable or undefined. This is recorded in the audit row.
     Unavailable(Outage),
+}
+
+impl UserLookup {
+    /// Returns the entry, if the user exists. Fails if `resolver`, which was asked, is unavailable.
+    pub(crate) fn answered_by(self, resolver: &str) -> Result<Option<Arc<UserEntry>>, Refusal> {
+        match self {
+            Self::Entry(entry) => Ok(Some(entry)),
+            Self::Absent => Ok(None),
+            Self::Unavailable(_) => Err(unavailable_resolver(resolver)),
+        }
+    }
 }
 
 /// The users that match a login name in one resolver.

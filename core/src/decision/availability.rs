@@ -43,6 +43,10 @@ impl<T> Availability<T> {
     }
 }
 
+pub(crate) fn unavailable_resolver(resolver: &str) -> Refusal {
+    Refusal::Unavailable(text!(error_resolver_resolver_unavailable, resolver))
+}
+
 pub(crate) fn unknown_membership(resolver: &str, group: &str) -> Refusal {
     Refusal::Conflict(text!(error_failed_apply_policy_resolver, resolver, group))
 }

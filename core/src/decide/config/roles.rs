@@ -6,9 +6,9 @@
 use serde_json::{Value, json};
 
 use super::item::{Item, ItemId, Kind, Targets};
-use crate::decide::admins::roles::renamed_users::{all_names, unavailable};
+use crate::decide::admins::roles::renamed_users::all_names;
 use crate::decide::admins::roles::{RoleHolder, RoleParams, add_to_admin_realm, groups, store};
-use crate::decide::directory::{UserLookup, user_by_login};
+use crate::decide::directory::user_by_login;
 use crate::decide::prelude::*;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::record::GroupV1;
@@ -156,16 +156,15 @@ impl Listed {
             Holder::User { resolver, login } => {
                 let spec = cx.view.configuration().resolver_spec(resolver);
                 let spec = spec.ok_or_else(|| Refusal::UnknownResolver(resolver.clone()))?;
-                match cx.uncached(|cx| user_by_login(cx, &spec, login))? {
-                    UserLookup::Entry(user) if !user.login.is_empty() => (
+                match cx.uncached(|cx| user_by_login(cx, &spec, login))?.answered_by(resolver)? {
+                    Some(user) if !user.login.is_empty() => (
                         Holder::User { resolver: resolver.clone(), login: user.login.clone() },
                         all_names(&before.policies, resolver, &user),
                     ),
-                    UserLookup::Entry(_) | UserLookup::Absent => {
+                    Some(_) | None => {
                         self.warnings.push(format!("roles: {holder} does not exist"));
                         return Ok(holder.clone());
                     }
-                    UserLookup::Unavailable(_) => return Err(unavailable(holder)),
                 }
             }
             Holder::Local(_) | Holder::Resolver(_) | Holder::ApiKey(_) => return Ok(holder.clone()),

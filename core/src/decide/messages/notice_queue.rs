@@ -7,6 +7,7 @@ use super::notifications::compose_notice;
 use crate::audit::AuditRowV1;
 use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
 use crate::decide::prelude::*;
+use crate::decision::availability::unavailable_resolver;
 use crate::message::{OutgoingMessage, Urgency};
 use crate::record::NoticeV1;
 
@@ -151,11 +152,7 @@ fn find_owner(
         Some(UserLookup::Absent) => Ok(None),
         Some(UserLookup::Unavailable(_)) | None => {
             unavailable.insert(owner.resolver.clone());
-            Err(Refusal::Unavailable(text!(
-                error_resolver_resolver_unavailable,
-                resolver = name_of(&owner.resolver)
-            ))
-            .into())
+            Err(unavailable_resolver(name_of(&owner.resolver)).into())
         }
     }
 }

@@ -2,10 +2,11 @@
 
 use super::resolver::{GetResolvers, ResolverView};
 use super::userlist::ListedUser;
-use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, user_by_id};
+use crate::decide::directory::user::{UserParams, UserResolution, user_by_id};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::prelude::*;
 use crate::decide::rights::require_user;
+use crate::decision::availability::unavailable_resolver;
 use crate::decision::facts::SearchTerm;
 use crate::policy::catalogue::admin;
 
@@ -34,10 +35,6 @@ fn authorized_spec(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec,
     Ok(spec.ok_or_else(|| Refusal::UnknownResolver(resolver.to_owned()))?)
 }
 
-fn unavailable_error(resolver: &str) -> Refusal {
-    Refusal::Unavailable(text!(error_resolver_resolver_unavailable, resolver))
-}
-
 impl Request for ResolverUsers {
     /// In the order returned by the resolver.
     type Reply = Vec<ListedUser>;
@@ -46,7 +43,7 @@ impl Request for ResolverUsers {
         let spec = authorized_spec(cx, &self.resolver)?;
         let found = list_users(cx, &spec, &self.terms)?;
         let Availability::Available(found) = found else {
-            return Err(unavailable_error(&self.resolver).into());
+            return Err(unavailable_resolver(&self.resolver).into());
         };
         cx.audit.success = true;
         Ok(found.into_iter().map(|entry| ListedUser { resolver: spec.clone(), entry }).collect())
@@ -59,15 +56,11 @@ impl Request for ResolverUser {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ListedUser, Stop> {
         let spec = authorized_spec(cx, &self.resolver)?;
         let owner = Owner { resolver: spec.clone(), user_id: UserId::from(self.user_id.as_str()) };
-        match user_by_id(cx, &owner)? {
-            UserLookup::Entry(entry) => {
-                cx.audit.success = true;
-                cx.audit.user = entry.login.as_str().into();
-                Ok(ListedUser { resolver: spec, entry: Arc::clone(&entry) })
-            }
-            UserLookup::Absent => Err(Refusal::UnknownUser(self.user_id.clone()).into()),
-            UserLookup::Unavailable(_) => Err(unavailable_error(&self.resolver).into()),
-        }
+        let found = user_by_id(cx, &owner)?.answered_by(&self.resolver)?;
+        let entry = found.ok_or_else(|| Refusal::UnknownUser(self.user_id.clone()))?;
+        cx.audit.success = true;
+        cx.audit.user = entry.login.as_str().into();
+        Ok(ListedUser { resolver: spec, entry })
     }
 }
 

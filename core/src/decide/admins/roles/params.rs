@@ -3,7 +3,7 @@
 use tessera_proto::RoleHolder;
 use tessera_texts::Text;
 
-use crate::decide::directory::{UserLookup, user_by_login};
+use crate::decide::directory::user_by_login;
 use crate::decide::prelude::*;
 use crate::policy::role::{Holder, Role};
 use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
@@ -114,19 +114,12 @@ pub(super) fn find_holder(
             find_resolver(&configuration, resolver).map(|_| true)?
         }
         Holder::User { resolver, login } => {
-            match user_by_login(cx, &find_resolver(&configuration, resolver)?, login)? {
-                UserLookup::Entry(entry) => {
-                    login.clone_from(&entry.login);
-                    user = Some(entry);
-                    !login.is_empty()
-                }
-                UserLookup::Absent => false,
-                UserLookup::Unavailable(_) => {
-                    return Err(
-                        Refusal::Unavailable(text!(error_resolver_resolver_unavailable, resolver)).into()
-                    );
-                }
+            let spec = find_resolver(&configuration, resolver)?;
+            user = user_by_login(cx, &spec, login)?.answered_by(resolver)?;
+            if let Some(entry) = &user {
+                login.clone_from(&entry.login);
             }
+            user.is_some() && !login.is_empty()
         }
     };
     if exists {

@@ -2,7 +2,7 @@
 
 use super::params::find_resolver;
 use super::{bindings, groups, store};
-use crate::decide::directory::{UserLookup, user_by_id, user_by_login};
+use crate::decide::directory::{user_by_id, user_by_login};
 use crate::decide::prelude::*;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder};
@@ -30,10 +30,6 @@ pub(crate) fn all_names(policies: &PolicySet, resolver: &str, user: &UserEntry) 
     own.chain(listed_names(policies, resolver, user)).collect()
 }
 
-pub(crate) fn unavailable(holder: &Holder) -> Stop {
-    Refusal::Unavailable(text!(error_resolver_resolver_unavailable, resolver = holder.resolver())).into()
-}
-
 /// Returns the names under which a holder's roles are listed. A listed name is not looked up, so that its role can be
 /// removed during an outage and after the user has left.
 pub(super) fn names_of(cx: &mut Context<'_>, holder: &Holder) -> Result<BTreeSet<Holder>, Stop> {
@@ -51,11 +47,8 @@ pub(super) fn names_of(cx: &mut Context<'_>, holder: &Holder) -> Result<BTreeSet
         return Ok([holder.clone()].into());
     }
     let Ok(resolver) = find_resolver(&configuration, holder.resolver()) else { return Ok(BTreeSet::new()) };
-    match user_by_login(cx, &resolver, holder.name())? {
-        UserLookup::Entry(user) => Ok(all_names(policies, holder.resolver(), &user)),
-        UserLookup::Absent => Ok(BTreeSet::new()),
-        UserLookup::Unavailable(_) => Err(unavailable(holder)),
-    }
+    let user = user_by_login(cx, &resolver, holder.name())?.answered_by(holder.resolver())?;
+    Ok(user.map(|user| all_names(policies, holder.resolver(), &user)).unwrap_or_default())
 }
 
 /// Prepares for giving `user` a role under the name `holder`: removes the user's roles under former logins, and moves
@@ -72,12 +65,9 @@ pub(super) fn make_room(cx: &mut Context<'_>, holder: &Holder, user: &UserEntry)
             continue;
         }
         let account = Owner { resolver: find_resolver(&configuration, resolver)?, user_id: id.clone() };
-        let login = match user_by_id(cx, &account)? {
-            UserLookup::Entry(entry) if holder.is_user(id, &entry) && entry.login != user.login => {
-                entry.login.clone()
-            }
-            UserLookup::Entry(_) | UserLookup::Absent => continue,
-            UserLookup::Unavailable(_) => return Err(unavailable(holder)),
+        let login = match user_by_id(cx, &account)?.answered_by(resolver)? {
+            Some(entry) if holder.is_user(id, &entry) && entry.login != user.login => entry.login.clone(),
+            Some(_) | None => continue,
         };
         let moved =
             Assignment { holder: Holder::User { resolver: resolver.to_owned(), login }, role: role.role };
