@@ -368,6 +368,14 @@ impl Refusal {
     }
 }
 
+/// Turns a refusal into `None`. A question or a defect still stops the request.
+pub(crate) fn unless_refused<T>(result: Result<T, Stop>) -> Result<Option<T>, Stop> {
+    match result {
+        Err(Stop::Refuse(_)) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
 /// Returns a parameter's value, or an error if it is missing or empty.
 pub(crate) fn required<'a>(value: Option<&'a str>, name: &'static str) -> Result<&'a str, Refusal> {
     value.filter(|text| !text.is_empty()).ok_or(Refusal::MissingParameter(name))

@@ -33,6 +33,7 @@ use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_r
 use crate::decide::usage::lockout::Lock;
 use crate::decide::user_status::UserStatus;
 use crate::decision::facts::Answer;
+use crate::decision::unless_refused;
 use crate::message::RecipientProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
@@ -251,12 +252,8 @@ fn name_outcome(
 
 fn find_pin_mode(cx: &mut Context<'_>, user: &KnownUser) -> Result<OtpPinMode, Stop> {
     let auth = AuthContext::direct(cx, EntryPoint::Validate, Some(user));
-    match otp_pin_mode(cx, auth, &[]) {
-        Ok(mode) => Ok(mode),
-        // Without a client address, policies for different clients can conflict, so fall back to the default mode.
-        Err(Stop::Refuse(_)) => Ok(OtpPinMode::TokenPin),
-        Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
-    }
+    // Without a client address, policies for different clients can conflict, so fall back to the default mode.
+    Ok(unless_refused(otp_pin_mode(cx, auth, &[]))?.unwrap_or(OtpPinMode::TokenPin))
 }
 
 fn diagnose_tokens(

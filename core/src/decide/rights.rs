@@ -18,6 +18,7 @@ use self::token_selection::Selection;
 use super::policy_lookup::{PolicyTarget, subject};
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decide::prelude::*;
+use crate::decision::unless_refused;
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::{Action, admin};
 use crate::policy::query::Lookup;
@@ -52,10 +53,7 @@ pub(crate) fn require_system_right(cx: &mut Context<'_>, right: SystemRight) -> 
 
 /// Turns the refusal of a permission check into `false`.
 pub(crate) fn is_permitted(check: Result<(), Stop>) -> Result<bool, Stop> {
-    match check {
-        Err(Stop::Refuse(_)) => Ok(false),
-        result => result.map(|()| true),
-    }
+    Ok(unless_refused(check)?.is_some())
 }
 
 /// Returns the requested realms whose counts the administrator may see.

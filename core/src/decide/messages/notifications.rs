@@ -6,6 +6,7 @@ use super::compose::{Recipient, notification_provider, providers};
 use super::outbox::PreparedMessage;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::prelude::*;
+use crate::decision::unless_refused;
 use crate::message::template::{Content, MailText, MessageBody};
 use crate::policy::catalogue::{Action, access};
 use crate::record::{NoticeV1, TokenEvent};
@@ -96,10 +97,8 @@ pub(crate) fn compose_link_email(
         ("realm", user.realm.as_str()),
         ("validity", &template.validity(hours)),
     ]);
-    match providers(cx, Channel::Email, &Recipient::user(user)) {
-        Err(Stop::Refuse(_)) => Ok(None),
-        found => Ok(address_email(user, found?, (serial.as_str(), id), text, link.clone())),
-    }
+    let found = unless_refused(providers(cx, Channel::Email, &Recipient::user(user)))?;
+    Ok(found.and_then(|found| address_email(user, found, (serial.as_str(), id), text, link.clone())))
 }
 
 fn load_template(cx: &mut Context<'_>, kind: MailKind) -> MailTemplate {

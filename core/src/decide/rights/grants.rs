@@ -3,6 +3,7 @@
 use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decide::prelude::*;
 use crate::decision::facts::{Administrator, is_api_key};
+use crate::decision::unless_refused;
 use crate::policy::catalogue::{Action, access, admin, cluster, definitions};
 use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::role::{Holder, PERMISSION_SCOPES};
@@ -100,12 +101,9 @@ impl Grants {
         let mut grants = Self::default();
         for action in scopes().flat_map(definitions) {
             let lookup = Lookup { skip_false_actions: true, ..Lookup::strict(action.scope, action.name) };
-            match policies.select(&lookup, subject, cx) {
-                // A policy that cannot be parsed denies its actions.
-                Err(Stop::Refuse(_)) => {}
-                matches => {
-                    matches?.iter().for_each(|found| grants.add(action.scope, action.name, found.policy));
-                }
+            // A policy that cannot be parsed denies its actions.
+            for found in unless_refused(policies.select(&lookup, subject, cx))?.unwrap_or_default() {
+                grants.add(action.scope, action.name, found.policy);
             }
         }
         Ok(grants.with_implied(policies))

@@ -5,7 +5,7 @@
 
 use super::device_routes::{ForwardTokens, duplicates_of};
 use super::reach::Reach;
-use super::{GrantedRealms, granted_realms, require_system_right};
+use super::{GrantedRealms, granted_realms, is_permitted, require_system_right};
 use crate::context::view::TokenChange;
 use crate::decide::prelude::*;
 use crate::policy::catalogue::Action;
@@ -37,12 +37,9 @@ pub(super) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
 /// Returns the request's permissions that do not cover all realms.
 fn limited_permissions(cx: &mut Context<'_>) -> Result<BTreeMap<String, GrantedRealms>, Stop> {
     let mut permissions = BTreeMap::new();
-    if cx.token_permissions.is_empty() {
-        // Changes to realms and resolvers carry their tokens along. Other requests stay within the caller's realms.
-        match require_system_right(cx, SystemRight::Write) {
-            Err(Stop::Refuse(_)) => permissions.extend([("admin".to_owned(), granted_realms(cx, &[])?)]),
-            result => result?,
-        }
+    // Changes to realms and resolvers carry their tokens along. Other requests stay within the caller's realms.
+    if cx.token_permissions.is_empty() && !is_permitted(require_system_right(cx, SystemRight::Write))? {
+        permissions.insert("admin".to_owned(), granted_realms(cx, &[])?);
     }
     for actions in cx.token_permissions.clone() {
         let names: Vec<&str> = actions.iter().map(String::as_str).collect();

@@ -6,6 +6,7 @@ use crate::decide::login::passkey::{BeginPasskey, PasskeyChallenge};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::prelude::*;
 use crate::decide::selfservice::rights::{allows, waives_factor};
+use crate::decision::unless_refused;
 use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOENROLLMENT};
 use crate::policy::catalogue::selfservice::{
     FOOTER_TEXT, HELPDESK_TEXT, IMPRINT_URL, MFA_3_FIELDS, PRIVACY_NOTICE_URL,
@@ -43,10 +44,7 @@ impl Request for GetLoginPageInfo {
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<LoginPageInfo, Stop> {
-        let passkey = match BeginPasskey::default().decide(cx) {
-            Err(Stop::Refuse(_)) => None,
-            result => Some(result?),
-        };
+        let passkey = unless_refused(BeginPasskey::default().decide(cx))?;
         Ok(LoginPageInfo { passkey, ..LoginPageInfo::load(cx)? })
     }
 }

@@ -7,6 +7,7 @@ use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::prelude::*;
 use crate::decide::selfservice::session::Session;
 use crate::decide::stored::tokens::change_token;
+use crate::decision::unless_refused;
 use crate::policy::catalogue::authentication::{FIDO2_USER_VERIFICATION, OTPPIN};
 use crate::policy::catalogue::selfservice::{
     OTP_PIN_CONTENTS, OTP_PIN_MAX_LENGTH, OTP_PIN_MIN_LENGTH, SET_OTP_PIN,
@@ -119,10 +120,8 @@ pub(super) fn can_choose_pin(cx: &mut Context<'_>, session: &Session) -> Result<
 /// Returns true unless logins require the passkey to verify its user. Without user verification or a token PIN, anyone
 /// who finds a security key could log in with it.
 pub(super) fn passkeys_need_pin(cx: &mut Context<'_>, session: &Session) -> Result<bool, Stop> {
-    let requirement = match value(cx, &FIDO2_USER_VERIFICATION, session.policy_subject()) {
-        Err(Stop::Refuse(_)) => None,
-        found => found?.and_then(|WordList(words)| words.into_iter().next()),
-    };
+    let found = unless_refused(value(cx, &FIDO2_USER_VERIFICATION, session.policy_subject()))?;
+    let requirement = found.flatten().and_then(|WordList(words)| words.into_iter().next());
     Ok(requirement.as_deref() != Some("required"))
 }
 

@@ -2,6 +2,7 @@
 
 use crate::decide::directory::groups::{find_existing, find_in};
 use crate::decide::prelude::*;
+use crate::decision::unless_refused;
 use crate::policy::condition::client::ClientCondition;
 use crate::policy::condition::split_negation;
 use crate::policy::condition::user_list::{
@@ -66,13 +67,9 @@ fn check_commas(
     let mut name = typed.to_owned();
     for next in following.iter().take(NAME_COMMAS_MAX).take_while(|next| typed_group(next).is_none()) {
         name = format!("{name}, {next}");
-        match find_in(cx, specs, &name, freshness) {
-            Ok(_) => {
-                let problem = text!(error_for_group_name_write, name, group = escape_group(&name), next);
-                return Err(Refusal::invalid("user", problem).into());
-            }
-            Err(Stop::Refuse(_)) => {}
-            Err(stop) => return Err(stop),
+        if unless_refused(find_in(cx, specs, &name, freshness))?.is_some() {
+            let problem = text!(error_for_group_name_write, name, group = escape_group(&name), next);
+            return Err(Refusal::invalid("user", problem).into());
         }
     }
     Ok(())

@@ -11,6 +11,7 @@ use crate::decide::prelude::*;
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::{Grants, local_admins, local_identity};
 use crate::decision::facts::is_api_key;
+use crate::decision::unless_refused;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::catalogue::authorization::AUTHORIZE;
 use crate::policy::query::Authorization;
@@ -57,11 +58,8 @@ fn ends_own_session(cx: &mut Context<'_>, after: Arc<Configuration>) -> Result<b
     });
     cx.view.override_configuration(before);
     (cx.audit, cx.login) = (audit, login);
-    match holds {
-        // Contradicting policies reject the sign-in too.
-        Err(Stop::Refuse(_)) => Ok(true),
-        holds => Ok(!holds?),
-    }
+    // Contradicting policies reject the sign-in too.
+    Ok(unless_refused(holds)? != Some(true))
 }
 
 /// Returns true if the caller, or the last local Owner, can sign in now but could not under the new policies.

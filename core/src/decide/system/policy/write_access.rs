@@ -3,6 +3,7 @@
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::prelude::*;
 use crate::decide::rights::grants::{local_admins, local_identity};
+use crate::decision::unless_refused;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{Identity, Subject};
 use crate::user::AdminLogin;
@@ -71,11 +72,8 @@ pub(crate) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
 fn may_write(cx: &mut Context<'_>, user: Option<Identity<'_>>) -> Result<bool, Stop> {
     let subject = Subject { user, ..Subject::default() };
     let configuration = cx.view.configuration();
-    match configuration.policies.is_set(Scope::System, WRITE.name, &subject, cx) {
-        // A policy that cannot be parsed grants nothing.
-        Err(Stop::Refuse(_)) => Ok(false),
-        answer => answer,
-    }
+    // A policy that cannot be parsed grants nothing.
+    Ok(unless_refused(configuration.policies.is_set(Scope::System, WRITE.name, &subject, cx))? == Some(true))
 }
 
 #[cfg(test)]
