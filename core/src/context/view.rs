@@ -147,6 +147,11 @@ impl<'a> View<'a> {
         self.committed(&key::Token(serial.clone()))
     }
 
+    /// Returns those of the tokens that exist.
+    pub(crate) fn tokens(&mut self, serials: Vec<Serial>) -> Vec<(Serial, Arc<TokenV1>)> {
+        serials.into_iter().filter_map(|serial| self.token(&serial).map(|token| (serial, token))).collect()
+    }
+
     /// Returns the tokens that an account had before this request, with their pending writes.
     pub(crate) fn owned_tokens(&mut self, owner: &Owner) -> impl Iterator<Item = (Serial, Arc<TokenV1>)> {
         let keys = self.index(&IndexKey::TokensOfOwner(owner.clone()));

@@ -3,7 +3,6 @@
 //! The sessions have rules of their own, but they end together, and those of users always belong to one person.
 
 use super::session;
-use crate::audit::account::account_of;
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::admins::stored_session::{EndSession, check_live, is_live};
 use crate::decide::prelude::*;
@@ -124,7 +123,7 @@ fn end_session(cx: &mut Context<'_>, id: Arc<str>) -> Option<Arc<SessionV1>> {
 /// Names the user of the first session that a sign-out ends.
 pub(super) fn audit_sign_out(cx: &mut Context<'_>, session: &SessionV1) {
     if cx.audit.user.is_empty() {
-        (cx.audit.user, cx.audit.realm) = ((*session.login).into(), session.realm.as_str().into());
-        (cx.audit.account, cx.audit.success) = (account_of(&session.owner), true);
+        sessions::audit_user(cx, session);
+        cx.audit.success = true;
     }
 }

@@ -64,7 +64,7 @@ impl TokenClient {
             cx.note("unknown client ID");
             return Ok(Err(TokenError::InvalidClient { reason: "unknown client ID", has_grant: false }));
         };
-        let found = find(cx, client).inspect(|(session, _)| session.record_user(cx));
+        let found = find(cx, client).inspect(|(session, _)| sessions::audit_user(cx, &session.record.base));
         let result = match (self.objection(client), found) {
             (Some(reason), found) => Err(TokenError::InvalidClient { reason, has_grant: found.is_ok() }),
             (None, Err(reason)) => Err(TokenError::InvalidGrant(reason)),

@@ -5,7 +5,6 @@
 
 use sha2::{Digest as _, Sha256};
 
-use crate::audit::account::account_of;
 use crate::configuration::application::{Application, LoginClient};
 use crate::decide::directory::subject;
 use crate::decide::directory::user::KnownUser;
@@ -114,13 +113,6 @@ impl OidcSession {
             ProvenFactor::Upstream(_) => {}
         }
         grant::still_holds(cx, user, &self.evidence())
-    }
-
-    /// Names the session's user in the audit row.
-    pub(super) fn record_user(&self, cx: &mut Context<'_>) {
-        let base = &self.record.base;
-        (cx.audit.user, cx.audit.realm) = ((*base.login).into(), base.realm.as_str().into());
-        cx.audit.account = account_of(&base.owner);
     }
 
     /// Revokes everything that was issued for a code.

@@ -59,10 +59,7 @@ fn renewed_tokens(cx: &mut Context<'_>) -> Vec<(Serial, Reach)> {
             .then(|| serial.clone())
     });
     let renewed: Vec<Serial> = renewed.collect();
-    renewed
-        .into_iter()
-        .filter_map(|serial| cx.view.token(&serial).map(|token| (serial, Reach::of(&token))))
-        .collect()
+    cx.view.tokens(renewed).into_iter().map(|(serial, token)| (serial, Reach::of(&token))).collect()
 }
 
 /// Returns the realms in which a write changes who can log in.

@@ -29,7 +29,7 @@ impl SelfServiceAction for ClaimToken {
             (Serial::from(required(self.serial.as_deref(), "serial")?.trim()), &session.user);
         cx.audit.serial = serial.as_str().into();
         session.require_recent_mfa(cx)?;
-        let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
+        let token = cx.existing_token(&serial)?;
         if !token.realms.is_empty() && !token.realms.contains(&user.realm) {
             return Err(Refusal::TokenInOtherRealm.into());
         }

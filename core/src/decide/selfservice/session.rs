@@ -1,6 +1,5 @@
 //! Self-service sessions and their permissions.
 
-use crate::audit::account::account_of;
 use crate::configuration::application::Application;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{KnownUser, tokens_of};
@@ -284,17 +283,14 @@ impl Session {
         if self.record.stage == SessionStage::Password {
             return self.second_factors(cx);
         }
-        let mut tokens = Vec::new();
-        for serial in tokens_of(cx, &self.user) {
-            let Some(token) = cx.view.token(&serial) else { continue };
-            if self.is_enrolling(&serial, &token)
-                || (self.is_finished_invitation() && self.record.enrolling_token.as_ref() == Some(&serial))
-                || self.has_made_through_link(&token)
-                || !(is_pending(&token) || self.record.stage == SessionStage::Invited)
-            {
-                tokens.push((serial, token));
-            }
-        }
+        let serials = tokens_of(cx, &self.user);
+        let mut tokens = cx.view.tokens(serials);
+        tokens.retain(|(serial, token)| {
+            self.is_enrolling(serial, token)
+                || (self.is_finished_invitation() && self.record.enrolling_token.as_ref() == Some(serial))
+                || self.has_made_through_link(token)
+                || !(is_pending(token) || self.record.stage == SessionStage::Invited)
+        });
         tokens.sort_by_key(|(_, token)| token.created_at);
         Ok(tokens)
     }
@@ -305,10 +301,8 @@ impl Session {
             return Ok(Vec::new());
         }
         if self.kind == SessionKind::Admin {
-            let serials = Requirement::load(cx, &self.user)?.into_tokens().into_iter();
-            return Ok(serials
-                .filter_map(|serial| cx.view.token(&serial).map(|token| (serial, token)))
-                .collect());
+            let serials = Requirement::load(cx, &self.user)?.into_tokens();
+            return Ok(cx.view.tokens(serials));
         }
         let mut accepted = Vec::new();
         for (serial, token) in second_factors(cx, &self.user)? {
@@ -450,14 +444,10 @@ impl Session {
         if self.confirmed_at().is_some() || EnrollmentOrigin::Administrator.is_origin_of(token) {
             return Ok(());
         }
-        if EnrollmentOrigin::Login.is_origin_of(token) {
-            return if may_complete_enrollment(cx, &self.user)? {
-                Ok(())
-            } else {
-                Err(Refusal::StepUpRequired.into())
-            };
+        if !EnrollmentOrigin::Login.is_origin_of(token) {
+            return self.require_recent_mfa(cx);
         }
-        self.require_recent_mfa(cx)
+        if may_complete_enrollment(cx, &self.user)? { Ok(()) } else { Err(Refusal::StepUpRequired.into()) }
     }
 
     pub(super) fn require_recent_mfa(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
@@ -518,8 +508,7 @@ pub(super) fn second_factors(
     user: &KnownUser,
 ) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
     let serials = Enrollment::load(cx, user)?.serials_in_realm;
-    let read = |serial| cx.view.token(&serial).map(|token| (serial, token));
-    let mut tokens: Vec<_> = serials.into_iter().filter_map(read).collect();
+    let mut tokens = cx.view.tokens(serials);
     tokens.retain(|(_, token)| token.token_type.rules().pending_state(&token.info).is_none());
     tokens.sort_by_key(|(_, token)| token.created_at);
     Ok(tokens)
@@ -544,8 +533,7 @@ impl Request for SignOut {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let key = self.0.kind.key(&self.0.secret);
         if let Some(session) = sessions::get_unexpired(cx, &key) {
-            (cx.audit.user, cx.audit.realm) = ((*session.login).into(), session.realm.as_str().into());
-            cx.audit.account = account_of(&session.owner);
+            sessions::audit_user(cx, &session);
             cx.view.delete(key);
         }
         cx.audit.success = true;

@@ -13,10 +13,11 @@ use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::forward_learn;
 use crate::decide::login::forward_server::{is_forwarded, require_second_factor, try_forward_without_token};
 use crate::decide::login::grant::Evidence;
+use crate::decide::login::offline::offline_data_for_token;
 use crate::decide::login::pipeline::log_in_user;
 use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict};
-use crate::decide::login::without_pin;
+use crate::decide::login::without_pin::{self, effective_token};
 use crate::decide::person::factor::awaits_first_code;
 use crate::decide::prelude::*;
 use crate::decide::selfservice::account::unusable_reason;
@@ -133,7 +134,7 @@ impl SelfServiceAction for VerifyFactor {
                 VerifyStep::Answer(_) | VerifyStep::CollectPhoneResponse => own_transaction,
             };
             tokens = self.tokens(cx, session, transaction)?;
-            types.extend(tokens.iter().map(|(_, token)| without_pin::effective_token(cx, token).token_type));
+            types.extend(tokens.iter().map(|(_, token)| effective_token(cx, token).token_type));
             let needs_challenge = is_userservice_login
                 || types.iter().any(|known| known.rules().profile().modes == LoginModes::Challenge);
             match &self.step {
@@ -222,14 +223,14 @@ impl VerifyFactor {
         if self.purpose == VerifyPurpose::SignIn {
             tokens.retain(|(_, token)| {
                 token.active
-                    && self.effective_type.is_none_or(|requested| {
-                        without_pin::effective_token(cx, token).token_type == requested
-                    })
+                    && self
+                        .effective_type
+                        .is_none_or(|requested| effective_token(cx, token).token_type == requested)
             });
             // Elsewhere, an SMS code is valid without its challenge, for the sake of stateless clients.
             if session.kind == SessionKind::Oidc && matches!(self.step, VerifyStep::Answer(_)) {
                 tokens.retain(|(serial, token)| {
-                    let modes = without_pin::effective_token(cx, token).token_type.rules().profile().modes;
+                    let modes = effective_token(cx, token).token_type.rules().profile().modes;
                     modes != LoginModes::Challenge
                         || (transaction.is_some()
                             && !challenges(cx, session, (serial, token), transaction).is_empty())
@@ -249,7 +250,7 @@ impl VerifyFactor {
             // The PIN is submitted with the final form.
             set_first_pin(cx, session, (serial, token), self.pin.as_ref())?;
         }
-        Ok(cx.view.token(serial).map(|token| (serial.clone(), token)).into_iter().collect())
+        Ok(cx.view.tokens(vec![serial.clone()]))
     }
 
     fn check_permission(&self, cx: &mut Context<'_>, session: &Session, token: &TokenV1) -> Result<(), Stop> {
@@ -298,7 +299,7 @@ impl VerifyFactor {
             // Set a message only for devices with a display. For SMS tokens, this message would override the text set
             // by the policy.
             if matches!(
-                without_pin::effective_token(cx, token).token_type,
+                effective_token(cx, token).token_type,
                 TokenType::Push | TokenType::Qr | TokenType::Ocra2
             ) {
                 // Use a random challenge. An OCRA challenge derived from the fixed text below would always be the same,
@@ -353,9 +354,8 @@ impl VerifyFactor {
             && transaction != session.record.pending_challenge.as_ref().map(TransactionId::as_str);
         // An approved push would authenticate anyone who supplies its transaction ID, regardless of the input, so only
         // the session's own transaction is accepted.
-        let is_push = tokens
-            .iter()
-            .any(|(_, token)| without_pin::effective_token(cx, token).token_type == TokenType::Push);
+        let is_push =
+            tokens.iter().any(|(_, token)| effective_token(cx, token).token_type == TokenType::Push);
         if submitted.expose().trim().is_empty() || (is_other_transaction && is_push) {
             return Ok(Verdict::rejected(cx, FailureReason::UnreadableInput));
         }
@@ -384,7 +384,7 @@ fn collect_phone_response(
     transaction: Option<&str>,
 ) -> Result<Verdict, Stop> {
     for (serial, token) in tokens.iter().filter(|_| transaction.is_some()) {
-        let effective_type = without_pin::effective_token(cx, token).token_type;
+        let effective_type = effective_token(cx, token).token_type;
         let found = challenges(cx, session, (serial, token), transaction);
         if !responds_out_of_band(effective_type)
             || !found.iter().any(|found| found.record.valid && !found.record.open)
@@ -459,13 +459,9 @@ impl SelfServiceAction for PollChallenges {
                 let is_answered = status.valid && !status.open;
                 result.phone_has_responded |= is_answered
                     && requested == own_id
-                    && responds_out_of_band(without_pin::effective_token(cx, &token).token_type);
+                    && responds_out_of_band(effective_token(cx, &token).token_type);
                 if self.offline && is_answered {
-                    let data = crate::decide::login::offline::offline_data_for_token(
-                        cx,
-                        Some(&session.user),
-                        &serial,
-                    )?;
+                    let data = offline_data_for_token(cx, Some(&session.user), &serial)?;
                     status.offline_data = data.map(|data| data.info);
                 }
                 result.challenges.push(status);

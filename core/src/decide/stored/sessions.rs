@@ -3,6 +3,7 @@
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
+use crate::audit::account::account_of;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::prelude::*;
 use crate::record::{ProvenSessionV1, RefreshGrantV1, SessionProofV1, SessionStage, SessionV1, UserSession};
@@ -91,6 +92,12 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: SessionStage, secon
     }
 }
 
+/// Names the session's user in the audit row.
+pub(crate) fn audit_user(cx: &mut Context<'_>, session: &SessionV1) {
+    (cx.audit.user, cx.audit.realm) = ((*session.login).into(), session.realm.as_str().into());
+    cx.audit.account = account_of(&session.owner);
+}
+
 /// Stores a session under a new secret. A link has no proof until its token is set up.
 pub(crate) fn issue(
     cx: &mut Context<'_>,
@@ -139,11 +146,8 @@ pub(crate) fn all(state: &dyn StateRead) -> impl Iterator<Item = UserSession> {
 
 /// Records no precondition, because the caller has read the session.
 pub(crate) fn refresh_grants(cx: &Context<'_>, key: &Key) -> Vec<RefreshGrantV1> {
-    if let Some(Record::ProvenSession(proven)) = cx.view.peek(key) {
-        proven.refresh_grants.clone()
-    } else {
-        Vec::new()
-    }
+    let Some(Record::ProvenSession(proven)) = cx.view.peek(key) else { return Vec::new() };
+    proven.refresh_grants.clone()
 }
 
 pub(crate) fn put_with_grants(
