@@ -68,8 +68,7 @@ pub(crate) fn visible_realms(
     require(cx, action)?;
     let configuration = cx.view.configuration();
     let mut granted = Vec::new();
-    let facts = cx.facts;
-    if let Some(administrator) = &facts.caller.administrator {
+    if let Some(administrator) = &cx.facts.caller.administrator {
         let subject = subject(cx, PolicyTarget::administrator(administrator))?;
         let lookup = Lookup { skip_false_actions: true, ..Lookup::strict(action.scope, action.name) };
         for found in configuration.policies.select(&lookup, &subject, cx)? {
@@ -123,8 +122,7 @@ pub(crate) fn granted_realms(cx: &mut Context<'_>, actions: &[&str]) -> Result<G
         return Ok(GrantedRealms::Everywhere);
     }
     let mut realms: BTreeSet<Box<str>> = BTreeSet::new();
-    let facts = cx.facts;
-    if let Some(administrator) = &facts.caller.administrator {
+    if let Some(administrator) = &cx.facts.caller.administrator {
         let subject = subject(cx, PolicyTarget::administrator(administrator))?;
         let lookup = Lookup { skip_false_actions: true, ..Lookup::whole_scope(Scope::Admin) };
         let lookups = actions.iter().map(|action| Lookup { action: Some(action), ..lookup });

@@ -67,6 +67,12 @@ pub(crate) fn local_identity(login: &str) -> Identity<'_> {
     Identity { login, realm: Some(ADMIN_REALM), resolver: Some(LOCAL_ADMIN_RESOLVER), ..Identity::default() }
 }
 
+/// Returns the holder as policies see it. API keys have a realm of their own.
+pub(crate) fn holder_identity(holder: &Holder) -> Identity<'_> {
+    let realm = if matches!(holder, Holder::ApiKey(_)) { holder.resolver() } else { ADMIN_REALM };
+    Identity { realm: Some(realm), resolver: Some(holder.resolver()), ..local_identity(holder.name()) }
+}
+
 /// Returns true for a directory user without any permission, if roles are in use. A role for one group puts the whole
 /// resolver into the admin realm.
 pub(crate) fn lacks_role(cx: &mut Context<'_>, account: Identity<'_>) -> Result<bool, Stop> {

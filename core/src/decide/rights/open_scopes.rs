@@ -1,11 +1,11 @@
 //! A scope without an active policy is open to every administrator, as in LinOTP. That serves the first Owner and migrated
 //! sites, so no change lets anyone else into such a scope.
 
-use super::grants::{Grants, local_holders, local_identity};
+use super::grants::{Grants, holder_identity, local_holders};
 use crate::decide::prelude::*;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::Holder;
-use crate::policy::{Identity, PolicySet, Subject};
+use crate::policy::{PolicySet, Subject};
 
 /// `after` has the policies that the request leaves.
 pub(super) fn check_writes(cx: &mut Context<'_>, after: &PolicySet) -> Result<(), Stop> {
@@ -23,11 +23,7 @@ pub(super) fn check_writes(cx: &mut Context<'_>, after: &PolicySet) -> Result<()
             }
         }
         for holder in if opens { local_holders(cx) } else { Vec::new() } {
-            let mut account = Identity { resolver: Some(holder.resolver()), ..local_identity(holder.name()) };
-            if matches!(holder, Holder::ApiKey(_)) {
-                account.realm = account.resolver;
-            }
-            let subject = Subject { user: Some(account), ..Subject::default() };
+            let subject = Subject { user: Some(holder_identity(&holder)), ..Subject::default() };
             let grants = Grants::for_subject(cx, &before.policies, &subject)?;
             if !grants.has(&WRITE) || (before.policies.has_roles() && !grants.is_complete()) {
                 return Err(refusal(scope, &holder));

@@ -104,7 +104,7 @@ pub(crate) fn protected_owners(
                 ids.insert(owner.user_id.clone());
             }
         }
-        for entry in look_up(cx, resolver, ids.into_iter().collect(), resolvers.len())? {
+        for entry in look_up(cx, resolver, ids.into_iter().collect())? {
             let id = entry.account_in(resolver);
             let account = KnownUser::new(entry, id, realm.clone(), "");
             let is_actor =
@@ -150,12 +150,7 @@ fn is_same_person(cx: &mut Context<'_>, owner: &Owner, account: &KnownUser) -> R
 }
 
 /// Looks up users with the attributes that administrative policies need. Bulk lookups do not return groups.
-fn look_up(
-    cx: &mut Context<'_>,
-    spec: &ResolverSpec,
-    ids: Vec<UserId>,
-    admin_resolvers: usize,
-) -> Result<Vec<Arc<UserEntry>>, Stop> {
+fn look_up(cx: &mut Context<'_>, spec: &ResolverSpec, ids: Vec<UserId>) -> Result<Vec<Arc<UserEntry>>, Stop> {
     let unavailable = || Refusal::Unavailable(text!(error_cannot_check_whether_user, name = name_of(spec)));
     let configuration = cx.view.configuration();
     let policies = configuration
@@ -173,7 +168,7 @@ fn look_up(
         return Ok(users);
     }
     // Split the lookup budget among the admin realm's resolvers, not counting the local one.
-    let limit = LOOKUPS_MAX / admin_resolvers.saturating_sub(1).max(1);
+    let limit = LOOKUPS_MAX / configuration.admin_resolvers().len().saturating_sub(1).max(1);
     if ids.len() > limit {
         let problem = text!(error_only_owner_can_change, limit);
         return Err(Refusal::Denied(problem).into());

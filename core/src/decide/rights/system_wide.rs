@@ -71,8 +71,7 @@ fn is_granted(cx: &mut Context<'_>, action: &Action<bool>) -> Result<bool, Stop>
     if !configuration.policies.has_active_policy(action.scope) {
         return Ok(true);
     }
-    let facts = cx.facts;
-    let Some(administrator) = &facts.caller.administrator else { return Ok(false) };
+    let Some(administrator) = &cx.facts.caller.administrator else { return Ok(false) };
     let subject = subject(cx, PolicyTarget::administrator(administrator))?;
     configuration.policies.is_set(action.scope, action.name, &subject, cx)
 }
@@ -89,8 +88,7 @@ pub(crate) fn has_cluster_right(cx: &mut Context<'_>, action: &str) -> Result<bo
     if !policies.limits_administrators() {
         return Ok(true);
     }
-    let facts = cx.facts;
-    let Some(administrator) = &facts.caller.administrator else { return Ok(false) };
+    let Some(administrator) = &cx.facts.caller.administrator else { return Ok(false) };
     if is_api_key(administrator) {
         return Ok(true);
     }

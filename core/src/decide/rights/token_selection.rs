@@ -107,29 +107,27 @@ impl Request for SplitSelection {
         for action in &self.actions {
             rights.push((action.name, granted_realms(cx, &[action.name])?));
         }
-        let mut parts = vec![SerialRange::default()];
+        let (mut parts, mut part) = (Vec::new(), SerialRange::default());
         let mut forbidden = None;
         let mut count = 0;
         scan(cx, pattern, None, &mut |serial, token| {
             if forbidden.is_none()
                 && !rights.iter().all(|(action, granted)| may_change(action, granted, token))
             {
-                let after = parts.last().and_then(|part| part.last.clone());
-                forbidden = Some(SerialRange { after, last: Some(serial.into()) });
+                forbidden = Some(SerialRange { after: part.last.clone(), last: Some(serial.into()) });
             }
             if count == BATCH_SIZE {
                 count = 0;
-                let last = parts.last_mut().and_then(|part| part.last.clone());
-                parts.push(SerialRange { after: last, last: None });
+                parts.push(part.clone());
+                part.after = part.last.take();
             }
             count += 1;
-            if let Some(part) = parts.last_mut() {
-                part.last = Some(serial.into());
-            }
+            part.last = Some(serial.into());
         });
-        if parts.len() == 1 {
+        if parts.is_empty() {
             return Ok(vec![full_selection.clone()]);
         }
+        parts.push(part);
         let parts = forbidden.map_or(parts, |forbidden| vec![forbidden]);
         let selection = |(index, part)| Selection {
             range: Some(part),

@@ -49,20 +49,15 @@ pub(super) fn set(cx: &mut Context<'_>, assignment: &Assignment, account: Option
 
 /// Ends all present and former roles of the local administrators and API keys that a decision deletes.
 pub(crate) fn end_with_accounts(cx: &mut Context<'_>) {
-    let account = |key: &Key| {
-        if let Key::Admin(login) = key {
-            return Some((key.clone(), Holder::Local(login.to_string())));
-        }
-        let Key::ApiKey(name) = key else { return None };
-        Some((key.clone(), Holder::ApiKey(name.to_string())))
-    };
-    let mut removed: Vec<(Key, Holder)> = cx.view.written_keys().filter_map(account).collect();
-    removed.retain(|(key, _)| cx.view.get(key).is_none());
+    let admins = cx.view.written().into_iter().map(|key::Admin(login)| Holder::Local(login.to_string()));
+    let api_keys = cx.view.written().into_iter().map(|key::ApiKey(name)| Holder::ApiKey(name.to_string()));
+    let mut removed: Vec<Holder> = admins.chain(api_keys).collect();
+    removed.retain(|holder| holder.account_key().is_some_and(|key| cx.view.get(&key).is_none()));
     if removed.is_empty() {
         return;
     }
     let binding = RoleBindingV1 { account: BoundAccount::Removed, at: cx.facts.now };
-    let keys = removed.iter().flat_map(|(_, holder)| {
+    let keys = removed.iter().flat_map(|holder| {
         let roles = Role::ASSIGNABLE.into_iter().chain([Role::Custom]);
         roles.filter_map(|role| Assignment { holder: holder.clone(), role }.binding_key())
     });

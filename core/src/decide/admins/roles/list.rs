@@ -6,7 +6,7 @@ use tessera_proto::ListRoles;
 use super::params::find_resolver;
 use crate::decide::directory::users_by_id;
 use crate::decide::prelude::*;
-use crate::decide::rights::grants::matching_policies;
+use crate::decide::rights::grants::{holder_identity, matching_policies};
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::policy::{Identity, PolicyFields, PolicySet, Subject};
 use crate::record::BoundAccount;
@@ -80,13 +80,7 @@ pub(super) fn other_policies(
         entry.attributes.extend(id.is_none().then(|| (MEMBER_OF.to_owned(), group.clone())));
         entry.groups.list.extend(id.as_ref().map(|id| Arc::new(Group::new(id, group))));
     }
-    let identity = Identity {
-        login,
-        lowercase_login: None,
-        realm: Some(if matches!(holder, Holder::ApiKey(_)) { holder.resolver() } else { ADMIN_REALM }),
-        resolver: Some(holder.resolver()),
-        entry: Some(&entry),
-    };
+    let identity = Identity { login, entry: Some(&entry), ..holder_identity(holder) };
     let subject = Subject { user: Some(identity), ..Subject::default() };
     let mut names = Vec::new();
     for scope in Scope::ALL.into_iter().filter(|scope| scope.applies_to_administrators()) {
@@ -122,11 +116,8 @@ pub(crate) fn holder_statuses(
     let present_if = |exists| if exists { HolderStatus::Present } else { HolderStatus::Gone };
     for (role, account) in policies.roles() {
         let status = match (&role.holder, account, find_resolver(&configuration, role.holder.resolver())) {
-            (Holder::Local(login), None, _) => {
-                present_if(cx.view.get(&Key::Admin(login.as_str().into())).is_some())
-            }
-            (Holder::ApiKey(name), None, _) => {
-                present_if(cx.view.get(&Key::ApiKey(name.as_str().into())).is_some())
+            (Holder::Local(_) | Holder::ApiKey(_), None, _) => {
+                present_if(role.holder.account_key().is_some_and(|key| cx.view.get(&key).is_some()))
             }
             (_, Some(BoundAccount::Removed), _) | (_, _, Err(_)) => HolderStatus::Gone,
             (Holder::Group { .. } | Holder::Resolver(_), ..) => HolderStatus::Present,

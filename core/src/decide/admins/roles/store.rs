@@ -57,12 +57,8 @@ pub(crate) fn assign_to_new_key(cx: &mut Context<'_>, name: &str, scopes: &[Stri
         return Ok(());
     }
     let configures = scopes.iter().any(|scope| matches!(scope.as_str(), "system" | "tools"));
-    assign(
-        cx,
-        &Assignment { holder, role: if configures { Role::Owner } else { Role::Administrator } },
-        None,
-        &[],
-    )
+    let role = if configures { Role::Owner } else { Role::Administrator };
+    assign(cx, &Assignment { holder, role }, None, &[])
 }
 
 /// Moves the roles of a resolver's users and groups to the resolver's new name.
