@@ -38,8 +38,7 @@ pub(super) fn pending_writes(cx: &mut Context<'_>) -> Vec<ItemChange> {
     let mut ids: Vec<ItemId> = cx.view.written_keys().filter_map(ItemId::from_key).collect();
     ids.sort();
     let change = |id: ItemId| {
-        let before =
-            describe(cx.facts.keyring, &id, cx.view.read(&id.key()).as_ref().map(|slot| &slot.record));
+        let before = describe(cx.facts.keyring, &id, cx.view.committed(&id.key()).as_ref());
         ItemChange { before, after: current(cx, &id), id }
     };
     ids.into_iter().map(change).collect()

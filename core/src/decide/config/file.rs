@@ -9,7 +9,7 @@ use super::document::{self, Document};
 use super::item::{Item, ItemId, Kind};
 use super::masking::masked;
 use super::prune::add_removals;
-use super::transaction::{Plan, QUESTIONS_MAX, name_item};
+use super::transaction::{Plan, name_item};
 use super::words;
 use crate::decide::admins::roles::store::keep_existing_permissions;
 use crate::decide::cluster::bootstrap::LINOTP_ENTRIES;
@@ -74,7 +74,6 @@ impl Request for ApplyConfig {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     const NEEDS_READ_BARRIER: bool = true;
     const NEEDS_LONG_TIMEOUT: bool = true;
-    const QUESTIONS_MAX: usize = QUESTIONS_MAX;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigReport, Stop> {
         let Document { targets, roles } = document::parse(self.document.expose())?;

@@ -8,7 +8,7 @@ use super::describe::current;
 use super::history::{self, Details};
 use super::item::{Item, ItemChange, ItemId, Kind};
 use super::prune::{Purpose, purpose};
-use super::transaction::{Plan, QUESTIONS_MAX};
+use super::transaction::Plan;
 use crate::decide::prelude::*;
 use crate::policy::condition::user::with_resolver_renamed;
 use crate::settings::organizations::organization_key;
@@ -33,7 +33,6 @@ impl Request for RollbackConfig {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     const NEEDS_READ_BARRIER: bool = true;
     const NEEDS_LONG_TIMEOUT: bool = true;
-    const QUESTIONS_MAX: usize = QUESTIONS_MAX;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigReport, Stop> {
         cx.is_rollback = true;
@@ -57,7 +56,7 @@ impl Request for RollbackConfig {
                 vec![change]
             }
         };
-        let mut plan = Plan { renames: original_names(&changes), is_rollback: true, ..Plan::default() };
+        let mut plan = Plan { renames: original_names(&changes), ..Plan::default() };
         for ItemChange { id, before, after } in history::merge(changes) {
             let [mut before, mut after] = [before, after].map(|item| item.map(Item::with_implied_values));
             // A role is bound to an account, which a policy of another name would not be.

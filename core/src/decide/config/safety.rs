@@ -13,14 +13,7 @@ use crate::record::BoundAccount;
 use crate::resolver::resolver_name::name_from_spec;
 
 /// Fails if the new policies could lock administrators out.
-pub(super) fn check_administrators(
-    cx: &mut Context<'_>,
-    after: &Arc<Configuration>,
-    enforce: bool,
-) -> Result<(), Stop> {
-    if enforce {
-        return Ok(());
-    }
+pub(super) fn check_administrators(cx: &mut Context<'_>, after: &Arc<Configuration>) -> Result<(), Stop> {
     check_sign_in(cx)?;
     let Some(reason) = lockout(cx, after)? else { return Ok(()) };
     Err(Refusal::Conflict(text!(error_administrators_might_lock_themselves, reason)).into())

@@ -29,10 +29,9 @@ use crate::user::ResolverName;
 
 /// A larger plan takes a list permit, which makes the node decide it outside the threads that serve logins.
 const SMALL_PLAN_MAX: usize = 100;
-/// A changed resolver is loaded once for itself and once for its realms.
+/// A changed resolver is loaded once for itself and once for its realms. The rest of [`Request::QUESTIONS_MAX`] is for
+/// the user lookups of the guards.
 const RESOLVER_LOADS_MAX: usize = 400;
-/// Leaves room for the user lookups of the guards.
-pub(super) const QUESTIONS_MAX: usize = 1024;
 
 /// The order of writes: an item is created before, and removed after, the items that refer to it.
 ///
@@ -80,8 +79,6 @@ pub(super) struct Plan {
     pub(super) keys: Vec<(ItemId, SecretText)>,
     /// Maps a resolver's name in `targets` to its current name.
     pub(super) renames: BTreeMap<String, String>,
-    /// Whether the targets come from the history instead of the caller.
-    pub(super) is_rollback: bool,
     pub(super) warnings: Vec<String>,
 }
 
@@ -97,7 +94,7 @@ impl Plan {
         }
         self.limit_work(cx)?;
         // Reporting a secret as unchanged confirms a guess. For other callers it counts as a write, which the guards judge.
-        let may_compare_secrets = self.is_rollback || has_all_rights(cx)?;
+        let may_compare_secrets = cx.is_rollback || has_all_rights(cx)?;
         let before = cx.view.configuration();
         let written =
             self.write_all(cx, &before, may_compare_secrets).and_then(|()| self.write_rest(cx, &before));
@@ -118,8 +115,8 @@ impl Plan {
         token_lockout::check_writes(cx)?;
         if !changes.is_empty() {
             let after = Arc::new(cx.view.pending_configuration(None));
-            safety::check_administrators(cx, &after, options.enforce)?;
             if !options.enforce {
+                safety::check_administrators(cx, &after)?;
                 safety::check_exemptions(cx, &after)?;
                 safety::check_second_roles(&cx.view.configuration(), &after)?;
             }
@@ -137,7 +134,7 @@ impl Plan {
                 format!("no user of realm {realm} can log in, because policies allow only certain logins and none covers it")
             }));
         }
-        if self.is_rollback {
+        if cx.is_rollback {
             let incomplete = self
                 .targets
                 .iter()
@@ -164,7 +161,7 @@ impl Plan {
         after: &Configuration,
         enforce: bool,
     ) -> Result<(), Refusal> {
-        if self.is_rollback {
+        if cx.is_rollback {
             self.warnings.extend(check_policies(before, after).err().map(|problem| problem.to_string()));
             return if enforce { Ok(()) } else { check_aliases(before, after) };
         }
@@ -229,7 +226,7 @@ impl Plan {
             let result = match target {
                 Some(target) => {
                     let previous_name = self.renames.get(&id.name).map(String::as_str);
-                    let origin = if self.is_rollback { Origin::History } else { Origin::Caller };
+                    let origin = if cx.is_rollback { Origin::History } else { Origin::Caller };
                     write::set(cx, id, target, previous_name, origin)
                 }
                 None => write::remove(cx, id),
