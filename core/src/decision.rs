@@ -203,8 +203,8 @@ impl From<&Refusal> for Text {
     fn from(refusal: &Refusal) -> Self {
         match refusal {
             Refusal::MissingParameter(name) => text!(error_missing_parameter_name, name),
-            Refusal::InvalidParameter { name, problem } => text!(error_parameter_name_problem, name, problem),
-            Refusal::UnusableParameter { name, problem, .. } => {
+            Refusal::InvalidParameter { name, problem }
+            | Refusal::UnusableParameter { name, problem, .. } => {
                 text!(error_parameter_name_problem, name, problem)
             }
             Refusal::Usage(names) => text!(error_no_usable_parameter_given, names),

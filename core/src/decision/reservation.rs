@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::record::{Key, Record, ReplyV1};
 use crate::secret::PinHash;
 use crate::state::StateRead;
-use crate::state::txn::{Dependency, Expectation, Revision, Txn};
+use crate::state::txn::{Dependency, Expectation, Txn};
 use crate::time::UnixMillis;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl Reservation {
     #[must_use]
     pub fn acquire(&self, state: &dyn StateRead, now: UnixMillis, expires_at: UnixMillis) -> Txn {
         let expects = [Key::Reply(self.reply_id.clone()), self.key()].map(|key| Expectation {
-            revision: state.record(&key).map_or(Revision(0), |slot| slot.revision),
+            revision: state.record_revision(&key),
             dependency: Dependency::Record(key),
         });
         let marker = Record::Reply(Arc::new(ReplyV1::marker(self.request.clone(), expires_at)));

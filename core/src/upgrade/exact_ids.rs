@@ -21,6 +21,7 @@ use crate::decision::Stop;
 use crate::decision::facts::SearchTerm;
 use crate::record::{BlocksV1, IndexKey, Key};
 use crate::resolver::resolver_name::name_of;
+use crate::state::serials;
 use crate::user::{HAS_FORMER_ID, Owner, ResolverSpec, Serial, UserEntry};
 
 /// Limit on the possible owners that an audit row names.
@@ -65,8 +66,7 @@ pub struct RepairId {
 
 impl RepairId {
     fn new(cx: &Context<'_>, former: Owner, users: Vec<Arc<UserEntry>>) -> Self {
-        let claim = |key| {
-            let Key::Token(serial) = key else { return None };
+        let claim = |serial: Serial| {
             let login = recorded_login(cx, &serial)?;
             let named: Vec<_> = users.iter().filter(|user| user.login.to_lowercase() == *login).collect();
             let owner =
@@ -84,16 +84,13 @@ impl RepairId {
             Some((serial, (Arc::clone(owner), query)))
         };
         let (_, tokens) = cx.view.untracked_state().index(&IndexKey::TokensOfOwner(former.clone()));
-        Self { claims: tokens.into_iter().filter_map(claim).collect(), former, users }
+        Self { claims: serials(tokens).filter_map(claim).collect(), former, users }
     }
 
     fn move_restrictions(&self, cx: &mut Context<'_>) {
         let (blocks, factor) = (block::stored(cx, &self.former), required_factor(cx, &self.former));
-        for key in [Key::Blocks(self.former.key_text()), Key::RequiredFactor(self.former.key_text())] {
-            if cx.view.get(&key).is_some() {
-                cx.view.delete(key);
-            }
-        }
+        cx.view.delete_existing(Key::Blocks(self.former.key_text()));
+        cx.view.delete_existing(Key::RequiredFactor(self.former.key_text()));
         for user in &self.users {
             let owner = user.account_in(&self.former.resolver);
             if let Some(factor) = &factor {
@@ -114,8 +111,7 @@ impl Request for RepairId {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         cx.intent = Intent::Move;
         self.move_restrictions(cx);
-        for key in cx.view.index(&IndexKey::TokensOfOwner(self.former.clone())) {
-            let Key::Token(serial) = key else { continue };
+        for serial in serials(cx.view.index(&IndexKey::TokensOfOwner(self.former.clone()))) {
             let mut row = AuditRowV1 { serial: serial.as_str().into(), ..AuditRowV1::default() };
             if departure::has_unknown_owner(cx.view.untracked_state(), &serial) {
                 continue;

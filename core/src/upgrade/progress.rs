@@ -16,8 +16,7 @@ pub(super) fn is_complete(state: &dyn StateRead, name: &str) -> bool {
 }
 
 pub(super) fn complete(cx: &mut Context<'_>, names: impl IntoIterator<Item = &'static str>) {
-    cx.view.read(&Key::Upgrades);
-    let mut list = Arc::unwrap_or_clone(completed(cx.view.untracked_state()).unwrap_or_default());
+    let mut list = Arc::unwrap_or_clone(cx.view.committed(&key::Upgrades).unwrap_or_default());
     list.done.extend(names.into_iter().map(Into::into));
     cx.view.put(key::Upgrades, list);
 }

@@ -119,11 +119,8 @@ impl RealmEvidence {
     /// conversion is unlikely to report them twice.
     #[must_use]
     pub fn tokens(mut self) -> Vec<(Serial, Option<RealmOrigin>)> {
-        let origin = |serial: Serial| {
-            let origin = self.origins.remove(&serial);
-            (serial, origin)
-        };
-        let mut tokens: Vec<_> = self.serials.into_iter().map(origin).collect();
+        let with_origin = |serial: &Serial| (serial.clone(), self.origins.remove(serial));
+        let mut tokens: Vec<_> = self.serials.iter().map(with_origin).collect();
         tokens.sort_by_key(|(_, origin)| origin.is_none());
         tokens
     }

@@ -15,10 +15,7 @@ use crate::record::{Key, key};
 use crate::state::StateRead;
 
 pub(super) fn find(state: &dyn StateRead) -> Vec<Key> {
-    if !was_off(state, "security.userservice_factor") {
-        return Vec::new();
-    }
-    find_policies(state)
+    if was_off(state, "security.userservice_factor") { find_policies(state) } else { Vec::new() }
 }
 
 pub(super) fn find_policies(state: &dyn StateRead) -> Vec<Key> {

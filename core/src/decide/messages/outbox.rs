@@ -99,22 +99,18 @@ pub(crate) fn enqueue(
     mode: DeliveryMode,
 ) -> Result<(), Stop> {
     let id = TransactionId::from(prepared.content.transaction.as_str());
-    let now = cx.facts.now;
+    let (now, is_immediate) = (cx.facts.now, mode == DeliveryMode::BeforeReply);
     let message = MessageV1 {
         channel: prepared.channel,
         providers: prepared.providers.clone(),
         content: seal(cx, &id, &prepared.content)?,
-        challenge: (mode == DeliveryMode::BeforeReply).then(|| id.clone()),
+        challenge: is_immediate.then(|| id.clone()),
         enrolled: prepared.enrolled_serial.clone(),
-        claimed_until: if mode == DeliveryMode::BeforeReply {
-            now.plus_seconds(CLAIM_TTL_SECONDS)
-        } else {
-            now
-        },
+        claimed_until: if is_immediate { now.plus_seconds(CLAIM_TTL_SECONDS) } else { now },
         expires_at: now.plus_seconds(MESSAGE_TTL_SECONDS),
     };
     cx.view.put(key::Message(id.clone()), message);
-    if mode == DeliveryMode::BeforeReply {
+    if is_immediate {
         let outgoing = prepared.into_outgoing(cx, id);
         cx.effects.push(Effect::Deliver(Box::new(outgoing)));
     }

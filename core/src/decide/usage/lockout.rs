@@ -48,10 +48,7 @@ impl Lock {
         if effective_fail_count(limit, usage, now) < limit {
             return Self::Unlocked;
         }
-        match stored_expiry(limit, usage) {
-            Some(end) => Self::Until(end),
-            None => Self::UntilReset,
-        }
+        stored_expiry(limit, usage).map_or(Self::UntilReset, Self::Until)
     }
 
     #[must_use]
@@ -142,10 +139,7 @@ pub(crate) fn record_failure(
     if failed.fail_count == limit {
         audit_lock(cx, "token/lock", (serial, token));
     }
-    if failed.fail_count < limit || limit == 0 {
-        return Ok(());
-    }
-    if stored_expiry(limit, failed).is_some() {
+    if failed.fail_count < limit || limit == 0 || stored_expiry(limit, failed).is_some() {
         return Ok(());
     }
     let Some(seconds) = initial_lock_seconds(cx, user, (serial, token))? else { return Ok(()) };
