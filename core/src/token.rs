@@ -52,8 +52,8 @@ pub use remote::with_sealed_server;
 pub(crate) use remote::{autoassignment_query, is_accepted, mask as mask_server};
 pub use rule_types::{
     AnsweredChallenge, Attempt, Attribute, Cooldown, DeclineReason, InfoUpdate, LoginModes, NewChallenge,
-    OtpPair, PhoneStatus, Proof, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft, TokenError,
-    UpcomingOtps, UriNames, Verification,
+    NewSeed, OtpPair, PhoneStatus, Proof, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft, TokenError,
+    UpcomingOtps, Verification,
 };
 pub use yubico::verdict as yubico_verdict;
 
@@ -290,13 +290,7 @@ pub trait TokenRules: Sync {
 
     /// Returns the `otpauth` URI for the enrollment reply, if the type has one. Fails the enrollment if authenticator
     /// apps cannot represent the token.
-    fn otpauth_uri(
-        &self,
-        token: &TokenV1,
-        seed: &SecretText,
-        names: UriNames<'_>,
-        next_counter: u64,
-    ) -> Result<Option<SecretText>, Refusal> {
+    fn otpauth_uri(&self, new: NewSeed<'_>) -> Result<Option<SecretText>, Refusal> {
         Ok(None)
     }
 }

@@ -1,6 +1,6 @@
 //! `hmac`: event-based OTP, RFC 4226.
 
-use super::{OTP_PROMPT, OtpPair, ResyncUpdate, UriNames};
+use super::{NewSeed, OTP_PROMPT, OtpPair, ResyncUpdate};
 use crate::algo::hotp::Hotp;
 use crate::algo::otpauth::{self, MovingFactor, Otpauth};
 use crate::algo::seed::parse_hash;
@@ -82,14 +82,8 @@ impl TokenRules for Hmac {
         Ok(UpcomingOtps::Counters(counters.map(value).collect()))
     }
 
-    fn otpauth_uri(
-        &self,
-        token: &TokenV1,
-        seed: &SecretText,
-        names: UriNames<'_>,
-        next_counter: u64,
-    ) -> Result<Option<SecretText>, Refusal> {
-        oath_uri(token, seed, names, MovingFactor::Counter(next_counter)).map(Some)
+    fn otpauth_uri(&self, new: NewSeed<'_>) -> Result<Option<SecretText>, Refusal> {
+        oath_uri(new, MovingFactor::Counter(new.next_counter)).map(Some)
     }
 }
 
@@ -184,20 +178,10 @@ pub(super) fn check_uri_digits(token: &TokenV1) -> Result<(), Refusal> {
 }
 
 /// Builds the `otpauth` URI for an OATH token.
-pub(super) fn oath_uri(
-    token: &TokenV1,
-    seed: &SecretText,
-    names: UriNames<'_>,
-    moving_factor: MovingFactor,
-) -> Result<SecretText, Refusal> {
+pub(super) fn oath_uri(new: NewSeed<'_>, moving_factor: MovingFactor) -> Result<SecretText, Refusal> {
+    let NewSeed { token, seed, issuer, account, .. } = new;
     check_uri_digits(token)?;
     let key = seed::key_bytes(seed.expose().as_bytes()).map_err(Refusal::InvalidSeed)?;
-    Ok(otpauth::uri(&Otpauth {
-        key: &key,
-        digits: token.digits,
-        hash: hash_algorithm(token, "sha1"),
-        moving_factor,
-        issuer: names.issuer,
-        account: names.account,
-    }))
+    let hash = hash_algorithm(token, "sha1");
+    Ok(otpauth::uri(&Otpauth { key: &key, digits: token.digits, hash, moving_factor, issuer, account }))
 }

@@ -7,7 +7,7 @@ use data_encoding::{HEXLOWER, HEXUPPER};
 use zeroize::Zeroizing;
 
 use super::hmac::{parse_seed, set_oath_params};
-use super::{InfoUpdate, OTP_PROMPT, UriNames, device_pin};
+use super::{InfoUpdate, NewSeed, OTP_PROMPT, device_pin};
 use crate::algo::HashAlgorithm;
 use crate::algo::motp::{Motp as Device, SLOT_SECONDS};
 use crate::algo::otpauth::{self, MovingFactor, Otpauth};
@@ -86,22 +86,16 @@ impl TokenRules for Motp {
         Ok(())
     }
 
-    fn otpauth_uri(
-        &self,
-        token: &TokenV1,
-        seed: &SecretText,
-        names: UriNames<'_>,
-        _: u64,
-    ) -> Result<Option<SecretText>, Refusal> {
-        super::hmac::check_uri_digits(token)?;
+    fn otpauth_uri(&self, new: NewSeed<'_>) -> Result<Option<SecretText>, Refusal> {
+        super::hmac::check_uri_digits(new.token)?;
         Ok(Some(otpauth::uri(&Otpauth {
             // The device hashes the seed string itself, not the decoded bytes.
-            key: seed.expose().as_bytes(),
-            digits: token.digits,
+            key: new.seed.expose().as_bytes(),
+            digits: new.token.digits,
             hash: HashAlgorithm::Sha1,
             moving_factor: MovingFactor::TimeSlot,
-            issuer: names.issuer,
-            account: names.account,
+            issuer: new.issuer,
+            account: new.account,
         })))
     }
 }

@@ -253,9 +253,12 @@ impl TokenDraft {
     }
 }
 
-/// The issuer and account labels in an `otpauth` URI.
+/// A token that has just got a seed, which an `otpauth` URI takes to its app.
 #[derive(Clone, Copy, Debug)]
-pub struct UriNames<'a> {
+pub struct NewSeed<'a> {
+    pub token: &'a TokenV1,
+    pub seed: &'a SecretText,
+    pub next_counter: u64,
     pub issuer: &'a str,
     /// The account: login or serial.
     pub account: &'a str,

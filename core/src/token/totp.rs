@@ -1,7 +1,7 @@
 //! `totp`: time-based OTP, RFC 6238.
 
 use super::hmac::{hotp_for_attempt, oath_uri, parse_seed, set_oath_params};
-use super::{OTP_PROMPT, OtpPair, ResyncUpdate, UriNames};
+use super::{NewSeed, OTP_PROMPT, OtpPair, ResyncUpdate};
 use crate::algo::HashAlgorithm;
 use crate::algo::hotp::Hotp;
 use crate::algo::otpauth::MovingFactor;
@@ -174,19 +174,13 @@ impl TokenRules for Totp {
         Ok(())
     }
 
-    fn otpauth_uri(
-        &self,
-        token: &TokenV1,
-        seed: &SecretText,
-        names: UriNames<'_>,
-        _: u64,
-    ) -> Result<Option<SecretText>, Refusal> {
+    fn otpauth_uri(&self, new: NewSeed<'_>) -> Result<Option<SecretText>, Refusal> {
         let step =
-            stored_step(token).map_err(|error| Refusal::Invalid(error.to_string().into()))?.unwrap_or(30);
+            stored_step(new.token).map_err(|error| Refusal::Invalid(error.to_string().into()))?.unwrap_or(30);
         if !matches!(step, 30 | 60) {
             return Err(invalid_step(step));
         }
-        oath_uri(token, seed, names, MovingFactor::Period(step)).map(Some)
+        oath_uri(new, MovingFactor::Period(step)).map(Some)
     }
 }
 

@@ -8,7 +8,7 @@ use crate::decide::usage::lockout;
 use crate::record::TokenInfo;
 use crate::settings::Settings;
 use crate::token::init::EnrollmentDetail;
-use crate::token::{TokenDraft, UriNames};
+use crate::token::{NewSeed, TokenDraft};
 
 /// The reply to `admin/init`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,8 +44,8 @@ pub(crate) fn finish_at_counter(
     // A seed that was used before continues, and so must the app.
     let counted = Vec::from_iter((token.token_type == TokenType::Hmac).then(|| serial.clone()));
     let next_counter = key_counters::resulting_counters(cx, &counted)?.pop().unwrap_or(0);
-    let names = UriNames { issuer: &issuer, account: &account };
-    let otpauth_url = token.token_type.rules().otpauth_uri(&token, &seed, names, next_counter)?;
+    let new = NewSeed { token: &token, seed: &seed, next_counter, issuer: &issuer, account: &account };
+    let otpauth_url = token.token_type.rules().otpauth_uri(new)?;
     Ok(EnrolledToken { serial, seed_text, otpauth_url, detail })
 }
 

@@ -30,7 +30,7 @@ use crate::decide::rights::{GrantedRealms, permission_denied, use_permission};
 use crate::import::{ImportProblem, Row};
 use crate::policy::catalogue::admin;
 use crate::token::init::Init;
-use crate::token::{TokenDraft, UriNames, serial, tan};
+use crate::token::{NewSeed, TokenDraft, serial, tan};
 
 pub use limits::AddedTokens;
 use limits::{IncomingToken, Limits};
@@ -363,7 +363,8 @@ fn check_seed_length(draft: &TokenDraft) -> Result<(), Refusal> {
 fn check_standard_parameters(draft: &TokenDraft) -> Result<(), Refusal> {
     let token_type = draft.token.token_type;
     let (TokenType::Hmac | TokenType::Totp, Some(seed)) = (token_type, &draft.seed) else { return Ok(()) };
-    let uri = token_type.rules().otpauth_uri(&draft.token, seed, UriNames { issuer: "", account: "" }, 0);
+    let new = NewSeed { token: &draft.token, seed, next_counter: 0, issuer: "", account: "" };
+    let uri = token_type.rules().otpauth_uri(new);
     uri.map(drop).map_err(|refusal| Refusal::Invalid(text!(error_refusal_import_with_nonstandard, refusal)))
 }
 
