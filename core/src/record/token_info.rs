@@ -42,6 +42,11 @@ pub fn integer(info: &TokenInfo, key: &'static str) -> Result<Option<i64>, Inval
     number.map(Some).ok_or(InvalidTokenInfo { key, expected: "a number" })
 }
 
+/// Like [`integer`], but also returns `None` if the value is invalid or out of range.
+pub(crate) fn number<T: TryFrom<i64>>(info: &TokenInfo, key: &'static str) -> Option<T> {
+    T::try_from(integer(info, key).ok()??).ok()
+}
+
 /// Returns a date, or `None` if it is missing or empty.
 pub(crate) fn read_date(info: &TokenInfo, key: &'static str) -> Result<Option<UnixMillis>, InvalidTokenInfo> {
     let error = InvalidTokenInfo { key, expected: "a date in the form DD/MM/YY HH:MM" };

@@ -55,15 +55,18 @@ impl Random {
 
     /// Returns a uniformly distributed number below `bound` (0 if `bound` is 0), without modulo bias.
     pub fn next_below(&mut self, bound: u32) -> u32 {
-        let Some(limit) = (u32::MAX - u32::MAX.checked_rem(bound).unwrap_or(0)).checked_sub(1) else {
-            return 0;
-        };
+        let Some(excess) = u32::MAX.checked_rem(bound) else { return 0 };
         loop {
             let candidate = u32::from_be_bytes(self.bytes());
-            if bound == 0 || candidate <= limit {
-                return candidate.checked_rem(bound).unwrap_or(0);
+            if candidate < u32::MAX - excess {
+                return candidate % bound;
             }
         }
+    }
+
+    /// Returns one of `choices`, or `None` if there are none.
+    pub(crate) fn choose<'a, T>(&mut self, choices: &'a [T]) -> Option<&'a T> {
+        choices.get(self.next_below(u32::try_from(choices.len()).ok()?) as usize)
     }
 }
 
@@ -81,12 +84,9 @@ pub fn alphabet(contents: &str) -> String {
 /// character class.
 pub fn generate(random: &mut Random, length: u32, alphabet: &str) -> SecretText {
     let chars: Vec<char> = alphabet.chars().collect();
-    let count = u32::try_from(chars.len()).unwrap_or(u32::MAX);
-    let mut text = String::with_capacity(4 * usize::try_from(length.min(LENGTH_MAX)).unwrap_or_default());
-    for _ in 0..length.min(LENGTH_MAX) {
-        let at = usize::try_from(random.next_below(count)).unwrap_or_default();
-        text.extend(chars.get(at));
-    }
+    let length = length.min(LENGTH_MAX) as usize;
+    let mut text = String::with_capacity(4 * length);
+    text.extend((0..length).filter_map(|_| random.choose(&chars)));
     SecretText::new(text)
 }
 

@@ -37,11 +37,8 @@ impl TokenRules for Dpw {
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let seed = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let today = code(&seed, attempt.now, attempt.token.digits).ok_or(INVALID_DIGITS)?;
-        Ok(if constant_time_eq(today.as_bytes(), attempt.otp.as_bytes()) {
-            Verification::Accepted(Proof::with_counter(1))
-        } else {
-            Verification::WRONG
-        })
+        let is_correct = constant_time_eq(today.as_bytes(), attempt.otp.as_bytes());
+        Ok(Verification::accept_if(is_correct, Proof::with_counter(1)))
     }
 
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {

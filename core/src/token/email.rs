@@ -5,7 +5,7 @@
 use serde_json::Value;
 
 use super::Cooldown;
-use super::hmac::{hotp_for_token, is_last_used_otp};
+use super::hmac::{hotp_for_attempt, is_last_used_otp};
 use super::sms::{HASH, code, non_blank, sent_challenge, set_seed};
 use crate::decide::messages::compose::mail_text;
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, send};
@@ -43,14 +43,10 @@ impl TokenRules for Email {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let hotp = hotp_for_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
+        let hotp = hotp_for_attempt(attempt, HASH)?;
         let sent = attempt.challenge.and_then(|challenge| counter_of_sent_otp(challenge.data, COUNTER));
-        Ok(match sent {
-            Some(counter) if hotp.verify(attempt.otp, counter) => {
-                Verification::Accepted(Proof::with_counter(counter))
-            }
-            Some(_) | None => Verification::WRONG,
-        })
+        let Some(counter) = sent else { return Ok(Verification::WRONG) };
+        Ok(Verification::accept_if(hotp.verify(attempt.otp, counter), Proof::with_counter(counter)))
     }
 
     fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {

@@ -204,7 +204,7 @@ impl TokenRules for Push {
         let mut stored = PushChallengeData::read(&challenge.data)?;
         if challenge.open {
             return match &stored.question {
-                Some(question) if question.shows_code() => question.check_code(keyring, submitted),
+                Some(question) if question.has_code => question.check_code(keyring, submitted),
                 Some(_) | None => Ok(PhoneStatus::Pending),
             };
         }

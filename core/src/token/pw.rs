@@ -60,10 +60,7 @@ impl TokenRules for Pw {
             None if parse_foreign(&stored).is_some() => attempt.answer == Some(&Answer::Verdict(true)),
             None => return Err(TokenError::Unusable("the stored password hash is malformed")),
         };
-        Ok(match is_match {
-            true => Verification::Accepted(Proof::NO_COUNTER),
-            false => Verification::WRONG,
-        })
+        Ok(Verification::accept_if(is_match, Proof::NO_COUNTER))
     }
 }
 

@@ -167,11 +167,7 @@ impl TokenRules for Qr {
         let sent = fingerprint(attempt.keyring, attempt.otp.trim_end_matches('='))?;
         let is_correct = [&expected.answer, &expected.tan]
             .map(|right| constant_time_eq(right.as_bytes(), sent.as_bytes()));
-        if is_correct.contains(&true) {
-            Ok(Verification::Accepted(Proof::with_counter(1)))
-        } else {
-            Ok(Verification::WRONG)
-        }
+        Ok(Verification::accept_if(is_correct.contains(&true), Proof::with_counter(1)))
     }
 
     fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
@@ -188,7 +184,7 @@ impl TokenRules for Qr {
 
     fn offline_data(&self, token: &TokenV1, _: &UsageV1) -> Option<Value> {
         let key = token_info::text(&token.info, PUBLIC_KEY)?;
-        let number = token_info::integer(&token.info, TOKEN_ID).ok().flatten()?;
+        let number = token_info::number::<i64>(&token.info, TOKEN_ID)?;
         Some(json!({ "public_key": key, "user_token_id": number }))
     }
 }

@@ -202,6 +202,10 @@ pub enum Verification {
 impl Verification {
     /// A wrong OTP that changes nothing.
     pub(super) const WRONG: Self = Self::Refused(ResyncUpdate::Keep);
+
+    pub(super) fn accept_if(is_correct: bool, proof: Proof) -> Self {
+        if is_correct { Self::Accepted(proof) } else { Self::WRONG }
+    }
 }
 
 /// An error that makes one token unusable. The login continues with the user's other tokens.

@@ -26,8 +26,7 @@ pub(crate) fn skip(
 }
 
 pub(crate) fn first_skipped(usage: &UsageV1) -> Option<u64> {
-    let first = token_info::integer(&usage.info, INFO_KEY).ok()??;
-    u64::try_from(first).ok().filter(|first| *first < usage.next_counter)
+    token_info::number::<u64>(&usage.info, INFO_KEY).filter(|first| *first < usage.next_counter)
 }
 
 /// Returns true if a rejected OTP was skipped, or is the last one that was accepted before that.

@@ -181,8 +181,7 @@ pub(crate) fn mark_used(usage: &mut UsageV1, index: usize) {
 }
 
 fn code_count(usage: &UsageV1) -> usize {
-    let imported = token_info::integer(&usage.info, CODE_COUNT_KEY).ok().flatten();
-    imported.and_then(|count| usize::try_from(count).ok()).unwrap_or(CODE_COUNT)
+    token_info::number(&usage.info, CODE_COUNT_KEY).unwrap_or(CODE_COUNT)
 }
 
 /// Writes the indexes as single digits with no separator. If any index has several digits,

@@ -4,7 +4,7 @@
 
 use super::Cooldown;
 use super::email::counter_of_sent_otp;
-use super::hmac::hotp_for_token;
+use super::hmac::{hotp_for_attempt, hotp_for_token};
 use super::sms::{PHONE, non_blank, sent_challenge};
 use crate::algo::seed;
 use crate::decide::messages::compose::voice_call_text;
@@ -46,13 +46,10 @@ impl TokenRules for Voice {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let hotp = hotp_for_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
-        let call_counter =
-            attempt.challenge.and_then(|challenge| counter_of_sent_otp(challenge.data, COUNTER));
-        Ok(match call_counter {
-            Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::NO_COUNTER),
-            Some(_) | None => Verification::WRONG,
-        })
+        let hotp = hotp_for_attempt(attempt, HASH)?;
+        let sent = attempt.challenge.and_then(|challenge| counter_of_sent_otp(challenge.data, COUNTER));
+        let is_correct = sent.is_some_and(|counter| hotp.verify(attempt.otp, counter));
+        Ok(Verification::accept_if(is_correct, Proof::NO_COUNTER))
     }
 
     fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {

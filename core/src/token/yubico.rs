@@ -1,14 +1,13 @@
 //! `yubico`: a Yubikey verified by Yubico's validation service or a self-hosted server.
 
 use data_encoding::BASE64;
-use hmac::{Hmac, Mac};
-use sha1::Sha1;
 use zeroize::Zeroizing;
 
 use super::OtpPair;
+use crate::algo::HashAlgorithm;
 use crate::algo::yubikey::is_modhex;
 use crate::decision::facts::{Answer, Question};
-use crate::secret::{constant_time_eq, keyed_mac};
+use crate::secret::constant_time_eq;
 use crate::token::prelude::*;
 
 pub(super) struct Yubico;
@@ -55,11 +54,9 @@ impl TokenRules for Yubico {
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         match (attempt.answer, secret(attempt)?, matching_otp(attempt)) {
             (Some(Answer::Yubico { nonce, body }), Some(secret), Some(otp)) => {
-                match verdict(body, otp.expose(), nonce, &secret) {
-                    Some(true) => Ok(Verification::Accepted(Proof::with_counter(1))),
-                    Some(false) => Ok(Verification::WRONG),
-                    None => Err(TokenError::Unusable("the validation server's reply was inconclusive")),
-                }
+                let is_correct = verdict(body, otp.expose(), nonce, &secret)
+                    .ok_or(TokenError::Unusable("the validation server's reply was inconclusive"))?;
+                Ok(Verification::accept_if(is_correct, Proof::with_counter(1)))
             }
             (Some(Answer::Unavailable(_)), ..) => {
                 Err(TokenError::Unusable("no Yubico validation server responded"))
@@ -119,24 +116,16 @@ fn decode_api_key(secret: &SecretText) -> Option<Zeroizing<Vec<u8>>> {
 #[must_use]
 pub fn verdict(body: &str, otp: &str, nonce: &str, secret: &SecretText) -> Option<bool> {
     let key = decode_api_key(secret).filter(|key| !key.is_empty())?;
-    let mut lines: Vec<&str> = body.lines().map(str::trim).filter(|line| line.contains('=')).collect();
-    let value = |name: &str| {
-        let pair = lines.iter().find_map(|line| line.split_once('=').filter(|(key, _)| *key == name));
-        pair.map(|(_, value)| value.to_owned())
-    };
-    let signature = BASE64.decode(value("h")?.as_bytes()).ok()?;
-    let echoed_fields = [(value("nonce"), nonce), (value("otp"), otp)];
-    let matches_request =
-        echoed_fields.iter().all(|(echoed_fields, sent)| echoed_fields.as_deref() == Some(*sent));
-    let is_for_other_request = echoed_fields.iter().any(|(echoed_fields, sent)| {
-        echoed_fields.as_deref().is_some_and(|echoed_fields| echoed_fields != *sent)
-    });
-    let status = value("status")?;
-    lines.retain(|line| !line.starts_with("h="));
+    let value = |prefix: &str| body.lines().find_map(|line| line.trim().strip_prefix(prefix));
+    let signature = BASE64.decode(value("h=")?.as_bytes()).ok()?;
+    let echoes = [(value("nonce="), nonce), (value("otp="), otp)];
+    let matches_request = echoes.iter().all(|&(echo, sent)| echo == Some(sent));
+    let is_for_other_request = echoes.iter().any(|&(echo, sent)| echo.is_some_and(|echo| echo != sent));
+    let is_signed = |line: &&str| line.contains('=') && !line.starts_with("h=");
+    let mut lines: Vec<&str> = body.lines().map(str::trim).filter(is_signed).collect();
     lines.sort_unstable();
-    let mac: Hmac<Sha1> = keyed_mac(&key);
-    let expected = mac.chain_update(lines.join("&")).finalize().into_bytes();
-    match status.as_str() {
+    let expected = HashAlgorithm::Sha1.hmac(&key, lines.join("&").as_bytes());
+    match value("status=")? {
         _ if !constant_time_eq(&expected, &signature) || is_for_other_request => None,
         "OK" if matches_request => Some(true),
         "BAD_OTP" | "REPLAYED_OTP" => Some(false),

@@ -26,9 +26,7 @@ pub(super) fn generate(
     };
     let alphabet = suite.format.alphabet().as_bytes();
     for _ in challenge.len()..length {
-        let at = random.next_below(u32::try_from(alphabet.len()).unwrap_or(1));
-        let letter = usize::try_from(at).ok().and_then(|at| alphabet.get(at)).copied().unwrap_or(b'0');
-        challenge.push(char::from(letter));
+        challenge.extend(random.choose(alphabet).copied().map(char::from));
     }
     Ok(challenge)
 }
@@ -45,17 +43,9 @@ pub(super) fn is_unpredictable(suite: &Suite, input: &str, challenge: &str) -> b
 
 /// Returns the part of a `raw` challenge that the input determines.
 fn raw_prefix(suite: &Suite, input: &str) -> String {
-    let displayable = input.chars().filter(|c| is_displayable(suite.format, *c));
+    // Every device can display these characters.
+    let displayable = input.chars().filter(|c| c.is_ascii_alphanumeric() && suite.format.allows(*c));
     displayable.chain(std::iter::repeat_n('0', SEPARATOR_ZEROS)).take(suite.challenge_len_max).collect()
-}
-
-/// Returns true for characters that every device can display.
-const fn is_displayable(format: ChallengeFormat, c: char) -> bool {
-    match format {
-        ChallengeFormat::Alphanumeric => c.is_ascii_alphanumeric(),
-        ChallengeFormat::Numeric => c.is_ascii_digit(),
-        ChallengeFormat::Hexadecimal => c.is_ascii_hexdigit(),
-    }
 }
 
 /// Returns the input's digest, truncated to the challenge length.

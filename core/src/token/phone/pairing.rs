@@ -66,9 +66,8 @@ pub(super) fn reset(token: &mut TokenV1) {
 /// Returns true if `partition` matches the token's pairing partition and the token is either within its pairing
 /// deadline or already paired.
 pub(crate) fn accepts_pairing_response(token: &TokenV1, partition: u32, now: UnixMillis) -> bool {
-    let until = token_info::integer(&token.info, PAIRING_EXPIRY_KEY).ok().flatten();
-    let is_unexpired =
-        until.is_some_and(|until| u64::try_from(until).is_ok_and(|until| now.seconds() <= until));
+    let until = token_info::number::<u64>(&token.info, PAIRING_EXPIRY_KEY);
+    let is_unexpired = until.is_some_and(|until| now.seconds() <= until);
     // A paired phone may report its new address at any time.
     partition == partition_of(token)
         && (is_unexpired || token.token_type.rules().pending_state(&token.info).is_none())
@@ -85,8 +84,7 @@ fn derived_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>
 
 /// Returns the partition number, which identifies the server key pair that the token was paired with.
 pub(in crate::token) fn partition_of(token: &TokenV1) -> u32 {
-    let number = token_info::integer(&token.info, PARTITION_KEY).ok().flatten();
-    number.and_then(|number| u32::try_from(number).ok()).unwrap_or(0)
+    token_info::number(&token.info, PARTITION_KEY).unwrap_or(0)
 }
 
 /// Returns a partition's key pair, if it exists. Keys of shared partitions are stored in the same setting as in LinOTP,
@@ -99,13 +97,8 @@ pub(crate) fn existing_key(cx: &mut Context<'_>, partition: u32) -> Result<Optio
     // LinOTP stores the seed followed by the public key.
     let seed = bytes.as_ref().ok().and_then(|bytes| bytes.first_chunk::<32>());
     let key = seed.and_then(|seed| ServerKey::new(seed).ok());
-    match key {
-        Some(key) => Ok(Some(key)),
-        None => {
-            Err(Refusal::Conflict(format!("{name} is not a valid key: expected 64 bytes in base64").into())
-                .into())
-        }
-    }
+    let problem = || format!("{name} is not a valid key: expected 64 bytes in base64");
+    Ok(Some(key.ok_or_else(|| Refusal::Conflict(problem().into()))?))
 }
 
 fn secret_name(partition: u32) -> String {

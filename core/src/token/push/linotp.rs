@@ -111,8 +111,7 @@ pub(super) fn issue_challenge(
     text: &str,
 ) -> Result<String, Stop> {
     let info = &trigger.token.info;
-    let number = token_info::integer(info, TOKEN_ID).ok().flatten();
-    let number = number.and_then(|number| u32::try_from(number).ok());
+    let number = token_info::number::<u32>(info, TOKEN_ID);
     let Some((number, key)) = number.zip(phone_public_key(trigger.token)) else {
         return Err(Refusal::Conflict("the token is not paired with a phone".into()).into());
     };

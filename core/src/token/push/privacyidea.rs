@@ -53,16 +53,12 @@ pub(crate) struct PushPrompt {
     pub(super) right: Option<String>,
     /// Whether the user must type a code from the phone. The code is displayed once `is_accepted` is set.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    has_code: bool,
+    pub(super) has_code: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_accepted: bool,
 }
 
 impl PushPrompt {
-    pub(super) const fn shows_code(&self) -> bool {
-        self.has_code
-    }
-
     /// Returns the two-digit code that links an approval to its login. Security relies on the signature, not the code.
     fn code(&self, keyring: &Keyring) -> Result<String, TokenError> {
         let [first, second, ..] = keyring.fingerprint(format!("code {}", self.nonce).as_bytes())?;
@@ -176,10 +172,8 @@ impl PhoneEnrollment<'_> {
         cx: &mut Context<'_>,
         token: &TokenV1,
     ) -> Result<Option<(TokenV1, String)>, Stop> {
-        let expiry = token_info::integer(&token.info, CREDENTIAL_EXPIRY).ok().flatten();
-        let is_expired = expiry
-            .and_then(|expiry| u64::try_from(expiry).ok())
-            .is_none_or(|expiry| expiry < cx.facts.now.seconds());
+        let expiry = token_info::number::<u64>(&token.info, CREDENTIAL_EXPIRY);
+        let is_expired = expiry.is_none_or(|expiry| expiry < cx.facts.now.seconds());
         let credential_hash = hash(self.credential);
         let is_stored_as = |key: &str| {
             token_info::text(&token.info, key)
@@ -327,8 +321,7 @@ pub(super) fn issue_challenge(
                     question.buttons.push(letter);
                 }
             }
-            let right = usize::try_from(cx.random.next_below(3)).unwrap_or(0);
-            question.right = question.buttons.get(right).cloned();
+            question.right = cx.random.choose(&question.buttons).cloned();
             format!("{prompt}{BUTTON_SUFFIX}{}", question.right.as_deref().unwrap_or_default())
         }
     };

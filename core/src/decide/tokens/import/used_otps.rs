@@ -47,7 +47,7 @@ pub(super) fn add_counters(
 
 fn last_used_step(cx: &Context<'_>, token: &TokenV1, row: &Row) -> Option<u64> {
     let last_use = row.token.last_use.as_deref()?;
-    let seconds = u64::try_from(token_info::integer(&token.info, "timeStep").ok()??).ok()?;
+    let seconds = token_info::number::<u64>(&token.info, "timeStep")?;
     // Time steps of different lengths are not comparable; mixing them could put the counter decades ahead.
     if row.token.time_step.is_some_and(|in_file| in_file != seconds) {
         return None;
