@@ -91,28 +91,24 @@ fn question_bytes(format: ChallengeFormat, question: &str) -> Option<Vec<u8>> {
         ChallengeFormat::Numeric => convert_base(question, 10, 16),
         ChallengeFormat::Hexadecimal => question.chars().filter_map(|c| c.to_digit(16)).collect(),
     };
-    let byte = |pair: &[u32]| match pair {
-        [high, low] => u8::try_from(high * 16 + low).unwrap_or_default(),
-        [high] => u8::try_from(high * 16).unwrap_or_default(),
-        _ => 0,
-    };
-    Some(nibbles.chunks(2).map(byte).collect())
+    let byte = |pair: &[u32]| u8::try_from(pair.first()? * 16 + pair.get(1).unwrap_or(&0)).ok();
+    nibbles.chunks(2).map(byte).collect()
 }
 
 /// Converts a number to another base. Returns at least one digit, most significant first, without leading zeros.
 /// Invalid characters count as 0.
 fn convert_base(digits: &str, from: u32, to: u32) -> Vec<u32> {
     let mut result: Vec<u32> = vec![0];
-    for digit in digits.chars().map(|c| c.to_digit(from).unwrap_or(0)) {
-        let mut carry = digit;
+    for digit in digits.chars() {
+        let mut carry = digit.to_digit(from).unwrap_or(0);
         for slot in &mut result {
             let value = *slot * from + carry;
-            *slot = value.checked_rem(to).unwrap_or(0);
-            carry = value.checked_div(to).unwrap_or(0);
+            *slot = value % to;
+            carry = value / to;
         }
         while carry > 0 {
-            result.push(carry.checked_rem(to).unwrap_or(0));
-            carry = carry.checked_div(to).unwrap_or(0);
+            result.push(carry % to);
+            carry /= to;
         }
     }
     result.reverse();

@@ -18,7 +18,9 @@ use super::hmac::requested_seed;
 use super::{AnsweredChallenge, OtpPair, ResyncUpdate, device_pin};
 use crate::algo::hotp::WINDOW_MAX;
 use crate::algo::ocra::{Input, Suite, verify_code};
+use crate::algo::otpauth::form_encode;
 use crate::algo::seed;
+use crate::algo::totp::window_around;
 use crate::policy::catalogue::authentication::QRTANURL;
 use crate::record::AutoResync;
 use crate::record::token_info::InvalidTokenInfo;
@@ -122,16 +124,12 @@ impl TokenRules for Ocra2 {
         let transaction = trigger.transaction_id.as_str();
         let callback_params = CallbackParams::from_options(trigger.options);
         let callback =
-            callback::url(cx, &QRTANURL, &callback_params, (trigger.serial, trigger.token), transaction)?
-                .unwrap_or_default();
+            callback::url(cx, &QRTANURL, &callback_params, (trigger.serial, trigger.token), transaction)?;
         // Keep the default text out of the challenge. Otherwise, every login would get the same challenge.
         let display =
             if input.is_empty() { super::phone::display_text(cx, trigger)? } else { input.to_owned() };
-        let mut parameters = vec![("tr", transaction), ("ch", challenge.as_str()), ("me", display.as_str())];
-        if !callback.is_empty() {
-            parameters.push(("u", callback.as_str()));
-        }
-        let url = sign_url(&suite, &key, &build_url("req", &parameters));
+        let url = build_url("req", &[("tr", transaction), ("ch", &challenge), ("me", &display)], &callback);
+        let url = format!("{url}&si={}", signature(&suite, &key, &url));
         Ok(NewChallenge {
             data: challenge_data(trigger.serial, (&challenge, &callback), input, session),
             attributes: vec![
@@ -162,7 +160,7 @@ impl TokenRules for Ocra2 {
             {
                 Verification::WRONG
             }
-            Some(position) => device.accept(attempt, position),
+            Some(position) => Verification::Accepted(Proof::with_counter(position)),
             None if attempt.settings.auto_resync_enabled() => device.auto_resync(attempt, &question),
             None => Verification::WRONG,
         };
@@ -268,20 +266,14 @@ fn decrypt_key(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Zer
     seed::key_bytes(&text).map_err(|problem| refuse(problem.to_string()))
 }
 
-/// Builds a URL for the app, with form-encoded parameters.
-fn build_url(action: &str, parameters: &[(&str, &str)]) -> String {
-    let pairs: Vec<String> = parameters
-        .iter()
-        .map(|(name, value)| format!("{name}={}", crate::algo::otpauth::form_encode(value)))
-        .collect();
+/// Builds a URL for the app, with form-encoded parameters. An empty callback URL is left out.
+fn build_url(action: &str, parameters: &[(&str, &str)], callback: &str) -> String {
+    let all = parameters.iter().copied().chain((!callback.is_empty()).then_some(("u", callback)));
+    let pairs: Vec<String> = all.map(|(name, value)| format!("{name}={}", form_encode(value))).collect();
     format!("lseqr://{action}?{}", pairs.join("&"))
 }
 
-/// Appends a signature that lets the app authenticate the URL.
-fn sign_url(suite: &Suite, key: &[u8], url: &str) -> String {
-    format!("{url}&si={}", signature(suite, key, url))
-}
-
+/// Returns the signature that lets the app authenticate a URL.
 fn signature(suite: &Suite, key: &[u8], url: &str) -> String {
     HEXLOWER.encode(&suite.hash.hmac(key, url.as_bytes()))
 }
@@ -333,9 +325,8 @@ impl Device {
         if self.suite.counter {
             let window = u64::from(attempt.token.count_window);
             let back = if by_transaction { window / 2 } else { 0 };
-            let from = next.saturating_sub(back);
             return Ok(SearchWindow {
-                counters: from..next.saturating_add(window),
+                counters: window_around(next, back, window),
                 seconds: self.now(attempt),
             });
         }
@@ -374,9 +365,8 @@ impl Device {
     }
 
     fn time_window(&self, attempt: &Attempt<'_>, max_distance: u64, earliest: u64) -> SearchWindow {
-        let now = self.now(attempt).start;
-        let seconds = now.saturating_sub(max_distance).max(earliest)..now.saturating_add(max_distance);
-        SearchWindow { counters: 0..1, seconds }
+        let around = window_around(self.now(attempt).start, max_distance, max_distance);
+        SearchWindow { counters: 0..1, seconds: around.start.max(earliest)..around.end }
     }
 
     /// Returns the counter values that produce `otp`, in ascending order. For a time-based suite, returns the start of
@@ -407,15 +397,6 @@ impl Device {
             let position = if time_based { step.saturating_mul(length).max(first) } else { counter };
             verify_code(&self.suite, &self.key, &input, otp).then_some(position)
         })
-    }
-
-    fn accept(&self, attempt: &Attempt<'_>, position: u64) -> Verification {
-        let challenge_only = !self.suite.counter && self.suite.step_seconds.is_none();
-        Verification::Accepted(Proof::with_counter(if challenge_only {
-            attempt.usage.next_counter
-        } else {
-            position
-        }))
     }
 
     /// Records a response that is outside the window, and accepts the next response if it directly follows the recorded

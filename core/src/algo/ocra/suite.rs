@@ -58,10 +58,7 @@ pub struct Suite {
 
 impl Suite {
     pub fn parse(text: &str) -> Result<Self, InvalidSuite> {
-        let mut parts = text.split(':');
-        let (Some(version), Some(function), Some(inputs), None) =
-            (parts.next(), parts.next(), parts.next(), parts.next())
-        else {
+        let [version, function, inputs] = text.split(':').collect::<Vec<_>>()[..] else {
             return Err(InvalidSuite("expected three parts separated by ':'"));
         };
         if !version.eq_ignore_ascii_case("OCRA-1") {
@@ -97,20 +94,19 @@ impl Suite {
     /// Adds a data input, rejecting duplicates.
     fn add(&mut self, input: &str) -> Result<(), InvalidSuite> {
         const DUPLICATE: InvalidSuite = InvalidSuite("duplicate input");
-        let mut rest = input.chars();
-        let kind = rest.next().map(|c| c.to_ascii_uppercase());
-        let rest = rest.as_str();
+        let input = input.to_ascii_uppercase();
+        let (kind, rest) = input.split_at_checked(1).unwrap_or_default();
         match kind {
-            Some('C') if rest.is_empty() => set_once(&mut self.counter, true),
-            Some('Q') => {
+            "C" if rest.is_empty() => set_once(&mut self.counter, true),
+            "Q" => {
                 let (format, length) = parse_question(rest)?;
                 self.format = format;
                 set_once(&mut self.challenge_len_max, length)
             }
-            Some('P') if rest.is_empty() => set_once(&mut self.pin, Some(HashAlgorithm::Sha1)),
-            Some('P') => set_once(&mut self.pin, Some(parse_hash(rest)?)),
-            Some('S') => set_once(&mut self.session, Some(parse_session(rest)?)),
-            Some('T') => set_once(&mut self.step_seconds, Some(parse_step(rest)?)),
+            "P" if rest.is_empty() => set_once(&mut self.pin, Some(HashAlgorithm::Sha1)),
+            "P" => set_once(&mut self.pin, Some(parse_hash(rest)?)),
+            "S" => set_once(&mut self.session, Some(parse_session(rest)?)),
+            "T" => set_once(&mut self.step_seconds, Some(parse_step(rest)?)),
             _ => return Err(InvalidSuite("an input must be C, Q, P, S or T")),
         }
         .ok_or(DUPLICATE)
@@ -124,10 +120,7 @@ fn set_once<T: Default + PartialEq>(slot: &mut T, value: T) -> Option<()> {
 
 /// Parses a crypto function such as `HOTP-SHA256-8`.
 fn parse_function(text: &str) -> Result<(HashAlgorithm, u32), InvalidSuite> {
-    let mut parts = text.split('-');
-    let (Some(kind), Some(hash), Some(digits), None) =
-        (parts.next(), parts.next(), parts.next(), parts.next())
-    else {
+    let [kind, hash, digits] = text.split('-').collect::<Vec<_>>()[..] else {
         return Err(InvalidSuite("expected HOTP-<hash>-<digits> as the second part"));
     };
     if !kind.eq_ignore_ascii_case("HOTP") {
@@ -151,17 +144,15 @@ fn parse_hash(text: &str) -> Result<HashAlgorithm, InvalidSuite> {
 
 /// Parses the part after `Q`, such as `N08`.
 fn parse_question(text: &str) -> Result<(ChallengeFormat, usize), InvalidSuite> {
-    let mut rest = text.chars();
-    let format = match rest.next().map(|c| c.to_ascii_uppercase()) {
-        Some('A') => ChallengeFormat::Alphanumeric,
-        Some('N') => ChallengeFormat::Numeric,
-        Some('H') => ChallengeFormat::Hexadecimal,
+    let (format, length) = text.split_at_checked(1).unwrap_or_default();
+    let format = match format {
+        "A" => ChallengeFormat::Alphanumeric,
+        "N" => ChallengeFormat::Numeric,
+        "H" => ChallengeFormat::Hexadecimal,
         _ => return Err(InvalidSuite("the challenge format must be QA, QN or QH")),
     };
-    match parse_number(rest.as_str()) {
-        Some(length @ 4..=64) if rest.as_str().len() == 2 => {
-            Ok((format, usize::try_from(length).unwrap_or_default()))
-        }
+    match parse_number(length) {
+        Some(number @ 4..=64) if length.len() == 2 => Ok((format, number.into())),
         _ => Err(InvalidSuite("the challenge length must be between 04 and 64")),
     }
 }
@@ -185,25 +176,21 @@ fn parse_step(text: &str) -> Result<u64, InvalidSuite> {
         return Ok(60);
     }
     let mut seconds: u64 = 0;
-    let mut rest = text;
-    while !rest.is_empty() {
-        let end = rest.find(|c: char| !c.is_ascii_digit()).ok_or(INVALID_STEP)?;
-        let (digits, unit) = rest.split_at_checked(end).ok_or(INVALID_STEP)?;
-        let mut unit = unit.chars();
-        let length: u64 = match unit.next().map(|c| c.to_ascii_uppercase()) {
+    for part in text.split_inclusive(['S', 'M', 'H']) {
+        let mut digits = part.chars();
+        let length: u64 = match digits.next_back() {
             Some('S') => 1,
             Some('M') => 60,
             Some('H') => 3600,
             _ => return Err(INVALID_STEP),
         };
-        seconds += parse_number(digits).filter(|_| digits.len() <= 2).ok_or(INVALID_STEP)? * length;
-        rest = unit.as_str();
+        seconds += u64::from(parse_number(digits.as_str()).ok_or(INVALID_STEP)?) * length;
     }
     if seconds == 0 { Err(INVALID_STEP) } else { Ok(seconds) }
 }
 
 /// Parses a number of one or two digits.
-fn parse_number(text: &str) -> Option<u64> {
+fn parse_number(text: &str) -> Option<u8> {
     let plain = matches!(text.len(), 1 | 2) && text.bytes().all(|byte| byte.is_ascii_digit());
     plain.then(|| text.parse().ok()).flatten()
 }

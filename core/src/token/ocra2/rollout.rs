@@ -37,7 +37,7 @@ pub(super) fn phase(info: &TokenInfo) -> Option<&str> {
 
 /// Returns true if the token has not been activated yet. Until activation, no response is accepted.
 pub(super) fn awaits_activation(info: &TokenInfo) -> bool {
-    token_info::text(info, ROLLOUT) == Some("1")
+    phase(info) == Some("1")
 }
 
 pub(super) fn clear(info: &mut TokenInfo) {
@@ -59,8 +59,7 @@ pub(super) fn finish(token: &TokenV1) -> Option<TokenV1> {
 /// In phase 2, returns the token reset to phase 1 after too many wrong answers, so that the activation has to be
 /// repeated.
 pub(super) fn reset_activation(token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
-    let rolling_out = token_info::text(&token.info, ROLLOUT) == Some("2");
-    if !rolling_out || wrong_answers < settings.ocra_activation_attempts() {
+    if phase(&token.info) != Some("2") || wrong_answers < settings.ocra_activation_attempts() {
         return None;
     }
     let mut token = token.clone();
@@ -113,13 +112,9 @@ pub(super) fn begin(
     set_text(&mut draft.token.info, SHARED_SECRET, &sealed.to_text());
     draft.token.active = false;
     let token_ref = (&draft.serial, &draft.token);
-    let callback =
-        callback::url(cx, &QRTANURL_INIT, &request.ocra.callback, token_ref, "")?.unwrap_or_default();
-    let mut parameters = vec![("sh", secret.expose()), ("os", suite.text()), ("se", draft.serial.as_str())];
-    if !callback.is_empty() {
-        parameters.push(("u", callback.as_str()));
-    }
-    let import = SecretText::new(build_url("init", &parameters));
+    let callback = callback::url(cx, &QRTANURL_INIT, &request.ocra.callback, token_ref, "")?;
+    let parameters = [("sh", secret.expose()), ("os", suite.text()), ("se", draft.serial.as_str())];
+    let import = SecretText::new(build_url("init", &parameters, &callback));
     draft.detail = vec![
         ("sharedsecret", EnrollmentDetail::Text(secret.clone())),
         ("url", EnrollmentDetail::Text(SecretText::new(callback))),
@@ -152,8 +147,7 @@ pub(super) fn activate(
     let challenge = challenge_builder::generate(&mut cx.random, suite, None, message)?;
     let id = fresh_id(cx, 0)?;
     let token_ref = (&draft.serial, &draft.token);
-    let callback =
-        callback::url(cx, &QRTANURL, &request.ocra.callback, token_ref, id.as_str())?.unwrap_or_default();
+    let callback = callback::url(cx, &QRTANURL, &request.ocra.callback, token_ref, id.as_str())?;
     let mut parameters = vec![
         ("se", draft.serial.as_str()),
         ("no", nonce.as_str()),
@@ -163,10 +157,7 @@ pub(super) fn activate(
     if !message.is_empty() {
         parameters.push(("me", message));
     }
-    if !callback.is_empty() {
-        parameters.push(("u", callback.as_str()));
-    }
-    let url = build_url("nonce", &parameters);
+    let url = build_url("nonce", &parameters, &callback);
     let signature = signature(suite, &key, &url);
     let import = format!("{url}&si={signature}");
     let data = challenge_data(&draft.serial, (&challenge, &callback), message, "");
@@ -250,7 +241,7 @@ mod tests {
         let suite = Suite::parse("OCRA-1:HOTP-SHA256-8:C-QA64").unwrap();
         let url = "lseqr://req?tr=12345678901234567&ch=abcdefg&me=abcdefg";
         assert_eq!(
-            build_url("req", &[("tr", "12345678901234567"), ("ch", "abcdefg"), ("me", "abcdefg")]),
+            build_url("req", &[("tr", "12345678901234567"), ("ch", "abcdefg"), ("me", "abcdefg")], ""),
             url
         );
         let expected = "410353f91f61b6fa5685f6172bd3f63ac298448a7d7e5d97a62656c0abd39ebd";
