@@ -26,13 +26,8 @@ pub(crate) fn validity_seconds(settings: &Settings, token: &TokenV1) -> u64 {
 }
 
 pub(crate) fn capitalize(name: &str) -> String {
-    let mut letters = name.chars();
-    letters
-        .next()
-        .map(|first| first.to_ascii_uppercase())
-        .into_iter()
-        .chain(letters.map(|c| c.to_ascii_lowercase()))
-        .collect()
+    let (first, rest) = name.split_at_checked(1).unwrap_or(("", name));
+    first.to_ascii_uppercase() + &rest.to_ascii_lowercase()
 }
 
 pub(crate) fn store(

@@ -48,10 +48,8 @@ impl TokenRules for Forward {
 
     /// Issues a challenge for the target token and adds that token's details.
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
-        let refuse = |error: TokenError| Stop::from(Refusal::Conflict(error.to_string().into()));
-        let Some(Target { serial, token, .. }) = find(cx, trigger.token).map_err(refuse)? else {
-            return Err(refuse(TokenError::Unusable("not a forward token")));
-        };
+        let Target { serial, token, .. } =
+            find(cx, trigger.token)?.ok_or(TokenError::Unusable("not a forward token"))?;
         let rules = token.token_type.rules();
         let mut challenge =
             rules.issue_challenge(cx, &Trigger { serial: &serial, token: &token, ..*trigger })?;

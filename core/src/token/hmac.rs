@@ -96,15 +96,11 @@ fn auto_resync(attempt: &Attempt<'_>, counter: u64) -> Verification {
             let due_at = Some(now.saturating_add(timeout.into()));
             Verification::Refused(ResyncUpdate::Remember(AutoResync { counter, due_at }))
         }
-        Some(first) if is_consecutive(first, counter) && first.due_at.is_some_and(|due_at| due_at > now) => {
+        Some(first) if first.counter.checked_add(1) == Some(counter) && first.due_at > Some(now) => {
             Verification::Accepted(Proof { resync: ResyncUpdate::Clear, ..Proof::with_counter(counter) })
         }
         Some(_) => Verification::Refused(ResyncUpdate::Clear),
     }
-}
-
-fn is_consecutive(first: AutoResync, counter: u64) -> bool {
-    first.counter.checked_add(1) == Some(counter)
 }
 
 /// Returns the token's HOTP generator. `hash` is the default for tokens that specify none.

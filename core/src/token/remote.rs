@@ -101,8 +101,39 @@ impl<T: Upstream> TokenRules for T {
         self.build_query(attempt, self.checks_pin(attempt.token)).map(Some)
     }
 
+    /// Interprets the remote server's reply. An unreachable server does not count as a failed attempt.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        interpret_reply(attempt)
+        let reply = match attempt.answer {
+            Some(Answer::Remote(reply)) => reply,
+            Some(Answer::Unavailable(_)) => {
+                return Err(TokenError::Unusable("the remote OTP server did not respond"));
+            }
+            _ => return Ok(Verification::WRONG),
+        };
+        Ok(match reply {
+            RemoteReply::Accepted => Verification::Accepted(Proof::NO_COUNTER),
+            RemoteReply::Rejected => Verification::WRONG,
+            RemoteReply::Challenged { state, message } => relay_challenge(attempt, state, message),
+            RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
+                Ok(reply) => {
+                    let text = |pointer: &str| reply.pointer(pointer).and_then(Value::as_str);
+                    match text("/detail/transactionid") {
+                        _ if is_success(&reply) => {
+                            let lengths = reported_lengths(&reply);
+                            Verification::Accepted(Proof { lengths, ..Proof::NO_COUNTER })
+                        }
+                        _ if reports_outage(&reply) => {
+                            return Err(TokenError::Unusable(
+                                "the remote OTP server failed to check the login",
+                            ));
+                        }
+                        Some(id) => relay_challenge(attempt, id, text("/detail/message").unwrap_or_default()),
+                        None => Verification::WRONG,
+                    }
+                }
+                Err(_) => return Err(TokenError::Unusable("the remote OTP server's reply is not JSON")),
+            },
+        })
     }
 
     /// Issues a local challenge without involving the remote server.
@@ -291,39 +322,6 @@ pub(super) fn set(info: &mut TokenInfo, key: &str, value: Option<&str>) {
         Some(value) => info.insert(key.into(), InfoValue::Text(value.into())),
         None => info.remove(key),
     };
-}
-
-/// Interprets the remote server's reply. An unreachable server does not count as a failed attempt.
-fn interpret_reply(attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-    let reply = match attempt.answer {
-        Some(Answer::Remote(reply)) => reply,
-        Some(Answer::Unavailable(_)) => {
-            return Err(TokenError::Unusable("the remote OTP server did not respond"));
-        }
-        _ => return Ok(Verification::WRONG),
-    };
-    Ok(match reply {
-        RemoteReply::Accepted => Verification::Accepted(Proof::NO_COUNTER),
-        RemoteReply::Rejected => Verification::WRONG,
-        RemoteReply::Challenged { state, message } => relay_challenge(attempt, state, message),
-        RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
-            Ok(reply) => {
-                let text = |pointer: &str| reply.pointer(pointer).and_then(Value::as_str);
-                match text("/detail/transactionid") {
-                    _ if is_success(&reply) => {
-                        let lengths = reported_lengths(&reply);
-                        Verification::Accepted(Proof { lengths, ..Proof::NO_COUNTER })
-                    }
-                    _ if reports_outage(&reply) => {
-                        return Err(TokenError::Unusable("the remote OTP server failed to check the login"));
-                    }
-                    Some(id) => relay_challenge(attempt, id, text("/detail/message").unwrap_or_default()),
-                    None => Verification::WRONG,
-                }
-            }
-            Err(_) => return Err(TokenError::Unusable("the remote OTP server's reply is not JSON")),
-        },
-    })
 }
 
 /// Wraps the remote server's challenge in a local one.

@@ -117,13 +117,12 @@ impl Request for NextSerial {
 /// Returns `requested` if it is free, otherwise the first free serial with a number appended.
 pub fn propose(view: &mut View<'_>, requested: &str) -> SerialProposal {
     let mut new_serial = Serial::from(requested);
-    let unique = is_free(view, &new_serial);
     let mut number = 0_u64;
     while !is_free(view, &new_serial) {
         number += 1;
         new_serial = Serial::from(format!("{requested}_{number:02}"));
     }
-    SerialProposal { unique, new_serial }
+    SerialProposal { unique: number == 0, new_serial }
 }
 
 #[cfg(test)]

@@ -228,18 +228,15 @@ fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verificatio
     // This search is centred on the end of the normal look-ahead window, which has already been searched.
     let centre = clock.current.saturating_add(attempt.token.count_window.into());
     let sync = attempt.token.sync_window.into();
-    let Some(step) = hotp.find(attempt.otp, window_around(centre, sync, sync)) else {
+    let found = hotp.find(attempt.otp, window_around(centre, sync, sync));
+    let Some(step) = found.filter(|step| *step >= attempt.usage.next_counter) else {
         return Verification::WRONG;
     };
-    if step < attempt.usage.next_counter {
-        return Verification::WRONG;
-    }
     let seen = ResyncUpdate::Remember(AutoResync { counter: step, due_at: None });
     match attempt.usage.auto_resync.map(|first| step.checked_sub(first.counter)) {
-        None => Verification::Refused(seen),
         Some(None | Some(0)) => Verification::WRONG,
-        Some(Some(distance)) if distance > AUTO_RESYNC_STEPS_MAX => Verification::Refused(seen),
-        Some(Some(_)) => clock.accept(step, ResyncUpdate::Clear),
+        Some(Some(1..=AUTO_RESYNC_STEPS_MAX)) => clock.accept(step, ResyncUpdate::Clear),
+        None | Some(Some(_)) => Verification::Refused(seen),
     }
 }
 

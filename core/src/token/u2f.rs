@@ -197,9 +197,8 @@ fn begin(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result
 }
 
 /// A U2F client's response: base64-encoded fields or an error code.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-#[derive(Default)]
 struct ClientResponse {
     registration_data: String,
     client_data: String,
@@ -208,23 +207,17 @@ struct ClientResponse {
     error_code: u32,
 }
 
-/// Messages for U2F client error codes. 0 means success.
-const ERRORS: [&str; 6] = [
-    "",
-    "unspecified client error",
-    "bad request",
-    "not supported",
-    "the key is not eligible",
-    "timeout waiting for the user to touch the key",
-];
-
 impl ClientResponse {
     fn read(text: &str) -> Result<Self, &'static str> {
         let sent: Self = serde_json::from_str(text).map_err(|_| "expected the key's response as JSON")?;
-        match usize::try_from(sent.error_code).ok().and_then(|code| ERRORS.get(code)) {
-            Some(&"") => Ok(sent),
-            Some(problem) => Err(problem),
-            None => Err("unknown client error"),
+        match sent.error_code {
+            0 => Ok(sent),
+            1 => Err("unspecified client error"),
+            2 => Err("bad request"),
+            3 => Err("not supported"),
+            4 => Err("the key is not eligible"),
+            5 => Err("timeout waiting for the user to touch the key"),
+            _ => Err("unknown client error"),
         }
     }
 }
@@ -242,14 +235,13 @@ fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Resul
         let text = format!("no registration is pending for token {}", draft.serial);
         return Err(Refusal::Conflict(text.into()).into());
     };
-    let (challenge, app_id) = (challenge.to_owned(), app_id.to_owned());
     let facets = facets(cx, draft.token.realms.first())?;
     let refuse = |error: U2fError| invalid_param("otpkey", &error.to_string());
     let client_data = base64url::decode(&sent.client_data).unwrap_or_default();
-    let expected = ExpectedClientData { challenge: &challenge, facets: &facets, app_id: &app_id };
+    let expected = ExpectedClientData { challenge, facets: &facets, app_id };
     expected.check(&client_data, &["navigator.id.finishEnrollment"]).map_err(refuse)?;
     let message = base64url::decode(&sent.registration_data).unwrap_or_default();
-    let registration = verify_registration(&message, &app_id, &client_data).map_err(refuse)?;
+    let registration = verify_registration(&message, app_id, &client_data).map_err(refuse)?;
     let info = &mut draft.token.info;
     set_text(info, KEY_HANDLE, &base64url::encode(registration.handle));
     set_text(info, PUBLIC_KEY, &data_encoding::BASE64URL.encode(registration.public_key));

@@ -3,7 +3,6 @@
 //! A YubiKey slot in OATH-HOTP mode is an ordinary `hmac` token, whose serial begins with `UBOM`.
 
 use data_encoding::HEXLOWER;
-use zeroize::Zeroizing;
 
 use super::hmac::requested_seed;
 use super::{InfoUpdate, OtpPair};
@@ -56,12 +55,9 @@ impl TokenRules for Yubikey {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let Some(token) = decode_otp(attempt, attempt.otp)? else {
-            return Ok(Verification::WRONG);
-        };
-        if token.counter < attempt.usage.next_counter {
-            return Ok(Verification::WRONG);
-        }
+        let unused =
+            decode_otp(attempt, attempt.otp)?.filter(|token| token.counter >= attempt.usage.next_counter);
+        let Some(token) = unused else { return Ok(Verification::WRONG) };
         let value = InfoValue::Text(HEXLOWER.encode(&token.private_id).into());
         let updates = stored_private_id(attempt).is_none().then_some(InfoUpdate { key: PRIVATE_ID, value });
         let updates = updates.into_iter().collect();
@@ -113,12 +109,9 @@ fn decode_otp(attempt: &Attempt<'_>, otp: &str) -> Result<Option<OtpPayload>, To
     }
     let text = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
     let key = seed::key_bytes(&text)?;
-    let key: Zeroizing<[u8; KEY_BYTES]> = match key.as_slice().try_into() {
-        Ok(key) => Zeroizing::new(key),
-        Err(_) => return Err(TokenError::Unusable("the AES key is not 16 bytes long")),
-    };
+    let key = key.as_array().ok_or(TokenError::Unusable("the AES key is not 16 bytes long"))?;
     // Treat malformed input or a bad checksum as a wrong OTP rather than an error.
-    let Some(token) = decrypt(&key, encrypted) else { return Ok(None) };
+    let Some(token) = decrypt(key, encrypted) else { return Ok(None) };
     let same_device = stored_private_id(attempt).is_none_or(|known| {
         constant_time_eq(known.as_bytes(), HEXLOWER.encode(&token.private_id).as_bytes())
     });

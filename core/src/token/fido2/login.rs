@@ -11,6 +11,7 @@ use super::response::Assertion;
 use crate::algo::webauthn::{AuthenticatorStatus, Requirements};
 use crate::audit::reason::FailureReason;
 use crate::decide::policy_lookup::{PolicyTarget, merged_list, value};
+use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authentication::FIDO2_USER_VERIFICATION;
 use crate::policy::catalogue::authorization::FIDO2_ALLOWED_AUTHENTICATORS;
 use crate::policy::value::WordList;
@@ -50,15 +51,9 @@ impl Fido2Challenge {
     ) -> Result<Self, Stop> {
         let stored = load_credential(token)?;
         require_allowed_authenticator_model(cx, &stored, subject)?;
-        let Origins { listed, allows_subdomains } = Origins::for_login(cx, subject, &stored)?;
-        let refuses_subdomains = !allows_subdomains;
-        Ok(Self {
-            challenge,
-            user_verification,
-            allowed_algorithms: Vec::new(),
-            origins: listed,
-            refuses_subdomains,
-        })
+        let origins = Origins::for_login(cx, subject, &stored)?;
+        let allowed_algorithms = Vec::new();
+        Ok(Self { challenge, user_verification, allowed_algorithms, origins, refuses_subdomains: true })
     }
 
     /// Accepts an answer only from a page at this URL.
@@ -91,6 +86,17 @@ impl Fido2Challenge {
         }
         read_data(&read_data::<StoredChallengeData>(data)?.challenge)
     }
+}
+
+/// Returns the first word of a policy value, or `fallback`.
+pub(super) fn policy_choice(
+    cx: &mut Context<'_>,
+    action: &Action<WordList>,
+    subject: PolicyTarget<'_>,
+    fallback: &str,
+) -> Result<String, Stop> {
+    let WordList(words) = value(cx, action, subject)?.unwrap_or_default();
+    Ok(words.first().map_or(fallback, |word| &**word).to_owned())
 }
 
 /// Returns true if `model` is listed or the list is empty.
@@ -130,13 +136,12 @@ pub(super) fn issue_challenge(
     let stored = load_credential(trigger.token)?;
     let owner = challenged_user(cx, trigger)?;
     let subject = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
-    let configured =
-        value(cx, &FIDO2_USER_VERIFICATION, subject)?.and_then(|WordList(words)| words.into_iter().next());
+    let verification = policy_choice(cx, &FIDO2_USER_VERIFICATION, subject, "preferred")?;
     // All passkeys in a transaction share one challenge, so that a single browser prompt can offer any of them.
     let root = transaction_root(trigger.transaction_id);
     let challenge =
         base64url::encode(&hmac_sha256(cx.facts.entropy, &[b"passkeys ", root.as_str().as_bytes()]));
-    let verification = configured.map_or_else(|| "preferred".to_owned(), String::from);
+
     let question = Fido2Challenge::for_login(cx, (trigger.token, subject), challenge, verification)?;
     let seconds = validity_seconds(&cx.view.configuration().settings, trigger.token);
     let request = json!({
@@ -164,10 +169,8 @@ pub(super) fn verify(
         return rejected(FailureReason::PasskeyMalformed.sentence());
     };
     let stored_handle = token_info::text(&attempt.token.info, USER_HANDLE).and_then(base64url::decode);
-    let handle_matches = match (&answer.user_handle, &stored_handle) {
-        (Some(sent), Some(own)) => sent == own,
-        _ => true,
-    };
+    let handle_matches =
+        answer.user_handle.as_ref().zip(stored_handle).is_none_or(|(sent, own)| *sent == own);
     if Some(&answer.id) != base64url::decode(&stored.credential_id).as_ref() || !handle_matches {
         return rejected("the response is from a different passkey");
     }

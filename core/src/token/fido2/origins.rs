@@ -31,18 +31,16 @@ impl Origins {
         Ok(Self { listed: allowed, allows_subdomains })
     }
 
-    /// If no origin within the domain is configured, a passkey works at the origin where it was registered.
+    /// Returns the origins of a login, which never allows other subdomains. If none within the domain is configured, a
+    /// passkey works at the origin where it was registered.
     pub(super) fn for_login(
         cx: &mut Context<'_>,
         subject: PolicyTarget<'_>,
         stored: &StoredCredential,
-    ) -> Result<Self, Stop> {
-        let mut origins = Self::for_registration(cx, subject, &stored.rp_id)?;
-        if origins.allows_subdomains {
-            origins.allows_subdomains = false;
-            origins.listed.extend(stored.origin.clone());
-        }
-        Ok(origins)
+    ) -> Result<Vec<String>, Stop> {
+        let Self { mut listed, allows_subdomains } = Self::for_registration(cx, subject, &stored.rp_id)?;
+        listed.extend(stored.origin.clone().filter(|_| allows_subdomains));
+        Ok(listed)
     }
 }
 

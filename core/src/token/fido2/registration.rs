@@ -8,13 +8,12 @@ use super::credential::{
     COUNTER_KEY, CREDENTIAL_INFO_KEY, PHASE, PUBLIC_KEY_TYPE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE,
     format_timestamp, without_nulls,
 };
-use super::login::{Fido2Challenge, is_allowed};
+use super::login::{Fido2Challenge, is_allowed, policy_choice};
 use super::origins::Origins;
 use super::response::Attestation;
 use crate::algo::webauthn::{Algorithm, Credential, Requirements, WebauthnError, origin};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, merged_list, resolve_owner_or_fail, value};
-use crate::policy::catalogue::Action;
 use crate::policy::catalogue::enrollment::{
     FIDO2_ALLOWED_AUTHENTICATORS, FIDO2_ATTESTATION, FIDO2_AUTHENTICATOR_TYPES, FIDO2_ORIGINS,
     FIDO2_RESIDENT_KEY, FIDO2_RP_ID, FIDO2_RP_NAME, FIDO2_USER_VERIFICATION, TOKENLABEL,
@@ -51,18 +50,6 @@ pub(crate) fn domain_of(configured: &str) -> String {
     Url::with_default_scheme(configured.trim(), "https").host.trim_end_matches('.').to_lowercase()
 }
 
-/// Returns the first word of a policy value, or `fallback`.
-fn policy_choice(
-    cx: &mut Context<'_>,
-    action: &Action<WordList>,
-    owner: &KnownUser,
-    fallback: &str,
-) -> Result<String, Stop> {
-    let configured =
-        value(cx, action, PolicyTarget::user(owner))?.and_then(|WordList(words)| words.into_iter().next());
-    Ok(configured.map_or_else(|| fallback.to_owned(), String::from))
-}
-
 /// Returns the token's owner, which is required because browsers display the user's name.
 fn owner_of(cx: &mut Context<'_>, draft: &TokenDraft) -> Result<KnownUser, Stop> {
     resolve_owner_or_fail(cx, &draft.token)?.ok_or_else(|| Refusal::MissingParameter("user").into())
@@ -91,17 +78,13 @@ impl RegistrationPolicy {
         // By default, request attestation only if there is an allowlist, because some browsers show an extra prompt for
         // it.
         let has_allowlist = !merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?.is_empty();
+        let attestation = if has_allowlist { "direct" } else { "none" };
         Ok(Self {
             rp_id,
             rp_name: rp_name.map_or_else(|| issuer.to_owned(), String::from),
-            user_verification: policy_choice(cx, &FIDO2_USER_VERIFICATION, owner, "preferred")?,
-            resident_key: policy_choice(cx, &FIDO2_RESIDENT_KEY, owner, "preferred")?,
-            attestation: policy_choice(
-                cx,
-                &FIDO2_ATTESTATION,
-                owner,
-                if has_allowlist { "direct" } else { "none" },
-            )?,
+            user_verification: policy_choice(cx, &FIDO2_USER_VERIFICATION, subject, "preferred")?,
+            resident_key: policy_choice(cx, &FIDO2_RESIDENT_KEY, subject, "preferred")?,
+            attestation: policy_choice(cx, &FIDO2_ATTESTATION, subject, attestation)?,
             kinds,
             origins: merged_list(cx, &FIDO2_ORIGINS, subject)?.into_iter().map(String::from).collect(),
         })

@@ -12,7 +12,6 @@ const LENGTH_MAX: usize = 128 * 1024;
 struct CredentialJson<R> {
     id: String,
     response: R,
-    #[serde(default)]
     transports: Option<Vec<String>>,
     #[serde(default, rename = "clientExtensionResults")]
     extensions: Extensions,
@@ -49,7 +48,6 @@ impl Attestation {
             client_data: String,
             #[serde(rename = "attestationObject")]
             object: String,
-            #[serde(default)]
             transports: Option<Vec<String>>,
         }
         let credential: CredentialJson<Response> = parse(text)?;
