@@ -277,22 +277,17 @@ impl Record {
                 _,
             )
             | (Self::Counter(_), Key::Suspensions) => vec![IndexKey::Configuration],
-            (Self::Undo(entry), _) => entry
-                .token
-                .owner
-                .clone()
-                .map(IndexKey::UndoOfOwner)
-                .into_iter()
-                .chain([IndexKey::Undo])
-                .collect(),
+            (Self::Undo(entry), _) => match &entry.token.owner {
+                Some(owner) => vec![IndexKey::UndoOfOwner(owner.clone()), IndexKey::Undo],
+                None => vec![IndexKey::Undo],
+            },
             (Self::TokenTrust(trust), _) => match trust.login.as_deref() {
                 Some("") => Vec::new(),
                 login => vec![IndexKey::FactorsOfLogin(login.unwrap_or_default().into())],
             },
-            (Self::RequiredFactor(required), _) => match &*required.login {
-                "" => Vec::new(),
-                login => vec![IndexKey::FactorsOfLogin(login.into())],
-            },
+            (Self::RequiredFactor(required), _) if !required.login.is_empty() => {
+                vec![IndexKey::FactorsOfLogin((*required.login).into())]
+            }
             (Self::Blocks(blocks), _) => vec![IndexKey::FactorsOfLogin((*blocks.login).into())],
             (Self::Admin(_), _) => vec![IndexKey::Admins],
             (Self::Message(_), _) => vec![IndexKey::Outbox],

@@ -184,11 +184,7 @@ pub(crate) fn keyed_mac<M: Mac + KeyInit>(key: &[u8]) -> M {
 /// Computes the HMAC-SHA-256 (RFC 2104) of the concatenated parts.
 #[must_use]
 pub fn hmac_sha256(key: &[u8], parts: &[&[u8]]) -> [u8; 32] {
-    let mut mac: Hmac<Sha256> = keyed_mac(key);
-    for part in parts {
-        mac.update(part);
-    }
-    mac.finalize().into_bytes().into()
+    parts.iter().fold(keyed_mac::<Hmac<Sha256>>(key), Hmac::chain_update).finalize().into_bytes().into()
 }
 
 fn derive(master: &[u8; 32], label: &str) -> Zeroizing<[u8; 32]> {
@@ -214,17 +210,13 @@ impl Keyring {
         let seal = derive(master, "tessera seal 1");
         let pin = derive(master, "tessera pin 1");
         let check = derive(master, "tessera check 1");
-        let mut short = [0; 8];
-        short.copy_from_slice(check.first_chunk::<8>().unwrap_or(&[0; 8]));
-        self.keys.insert(
-            id,
-            ClusterKey {
-                seal_cipher: Aes256Gcm::new((&*seal).into()),
-                check: short,
-                sealed: AtomicU64::new(0),
-                unseal_count: AtomicU64::new(0),
-            },
-        );
+        let key = ClusterKey {
+            seal_cipher: Aes256Gcm::new((&*seal).into()),
+            check: check.first_chunk().copied().unwrap_or_default(),
+            sealed: AtomicU64::new(0),
+            unseal_count: AtomicU64::new(0),
+        };
+        self.keys.insert(id, key);
         self.add_pin_key(id, &pin);
     }
 

@@ -99,14 +99,11 @@ impl Borrow<str> for SettingKey {
 
 impl RealmName {
     /// Trims and lowercases a realm name and replaces spaces with `-`. The result must match `[a-z0-9_.-]+`.
-    pub fn parse(text: &str) -> Result<Self, InvalidName> {
+    pub fn parse(text: &str) -> Result<Self, InvalidRealmName> {
         let name = text.trim().to_lowercase().replace(' ', "-");
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
         if name.is_empty() || !name.chars().all(is_allowed) {
-            return Err(InvalidName {
-                kind: "realm name",
-                allowed_characters: "letters, digits, '_', '-' and '.'",
-            });
+            return Err(InvalidRealmName);
         }
         Ok(Self(name.into()))
     }
@@ -120,13 +117,9 @@ impl RealmName {
     }
 }
 
-/// A name contains characters that are not allowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("invalid {kind}: only {allowed_characters} are allowed")]
-pub struct InvalidName {
-    pub kind: &'static str,
-    pub allowed_characters: &'static str,
-}
+#[error("invalid realm name: only letters, digits, '_', '-' and '.' are allowed")]
+pub struct InvalidRealmName;
 
 impl ResolverSpec {
     /// Returns the resolver name, which follows the last dot.

@@ -43,12 +43,8 @@ where
 /// Strips PKCS#7 padding. Returns the input unchanged if the padding is invalid.
 #[must_use]
 pub fn strip_padding(plain: &[u8]) -> &[u8] {
-    let Some(&last) = plain.last() else { return plain };
-    let Some((head, tail)) = plain.len().checked_sub(last.into()).and_then(|at| plain.split_at_checked(at))
-    else {
-        return plain;
-    };
-    if (1..=16).contains(&last) && tail.iter().all(|byte| *byte == last) { head } else { plain }
+    let Some(length @ 1..=16) = plain.last().copied() else { return plain };
+    plain.strip_suffix(vec![length; length.into()].as_slice()).unwrap_or(plain)
 }
 
 #[cfg(test)]

@@ -66,14 +66,10 @@ pub fn with_masked_password(url: &str) -> Option<String> {
 /// Masks every password in a list of URLs. Returns `None` if there are none.
 #[must_use]
 pub fn mask_all(urls: &str) -> Option<String> {
-    let mut found = false;
-    let mut text = String::with_capacity(urls.len());
-    for piece in urls.split_inclusive([' ', ',']) {
-        let redacted = with_masked_password(piece);
-        found |= redacted.is_some();
-        text.push_str(redacted.as_deref().unwrap_or(piece));
-    }
-    found.then_some(text)
+    let pieces = urls.split_inclusive([' ', ',']);
+    let has_password = pieces.clone().any(|piece| with_masked_password(piece).is_some());
+    let mask = |piece: &str| with_masked_password(piece).unwrap_or_else(|| piece.to_owned());
+    has_password.then(|| pieces.map(mask).collect())
 }
 
 #[cfg(test)]

@@ -10,16 +10,8 @@ pub fn encode(bytes: &[u8]) -> String {
 /// Decodes leniently: some senders add padding or use the standard alphabet, and form decoding turns `+` into a space.
 #[must_use]
 pub fn decode(text: &str) -> Option<Vec<u8>> {
-    let plain: String = text
-        .trim_matches(['\r', '\n', '\t'])
-        .trim_end_matches('=')
-        .chars()
-        .map(|letter| match letter {
-            '+' | ' ' => '-',
-            '/' => '_',
-            other => other,
-        })
-        .collect();
+    let text = text.trim_matches(['\r', '\n', '\t']).trim_end_matches('=');
+    let plain = text.replace(['+', ' '], "-").replace('/', "_");
     BASE64URL_NOPAD.decode(plain.as_bytes()).ok()
 }
 

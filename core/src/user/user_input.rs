@@ -10,6 +10,7 @@ use unicode_normalization::{UnicodeNormalization, is_nfc};
 use zeroize::Zeroizing;
 
 use crate::secret::SecretText;
+use crate::text::distinct;
 
 #[must_use]
 pub fn strip_whitespace(otp: &str) -> SecretText {
@@ -74,13 +75,7 @@ pub fn unicode_forms(text: &str) -> Vec<Zeroizing<String>> {
         spelling.extend(chars);
         spelling
     };
-    let mut all = vec![collect_secret(&mut text.nfc())];
-    for other in [collect_secret(&mut text.nfd()), original()] {
-        if !all.contains(&other) {
-            all.push(other);
-        }
-    }
-    all
+    distinct([collect_secret(&mut text.nfc()), collect_secret(&mut text.nfd()), original()])
 }
 
 /// Strips a leading byte order mark and trailing line breaks from a secret read from a file.
