@@ -33,15 +33,10 @@ pub struct Api {
     pub settings: ApiSettings,
 }
 
-/// Builds the HTTP API. Run it with [`serve`], which supplies the client's address.
+/// Builds the HTTP API and the RADIUS server. Run the API with [`serve`], which supplies the client's address.
 ///
 /// # Errors
 /// Fails if two metrics have the same name. A test ensures that the names are unique.
-pub fn router(api: Api) -> Result<Routes, prometheus::Error> {
-    services(api).map(|(router, _)| router)
-}
-
-/// Like [`router`], but also returns the RADIUS server.
 pub fn services(api: Api) -> Result<(Routes, Radius), prometheus::Error> {
     let shared = Arc::new(SharedState::new(api.node, api.settings, tessera_api_web::ERROR_PAGES)?);
     Ok((routes::routes(&shared), Radius::new(shared)))

@@ -84,12 +84,8 @@ fn operation(route: &RouteSpec, method: &str, schemas: &mut Schemas) -> Value {
         route.access.permission().map(|right| format!("Requires the `{right}` permission."));
     let differences = route.doc.linotp_differences;
     let linotp_note = (!differences.is_empty()).then(|| format!("Differences from LinOTP: {differences}"));
-    let description: Vec<&str> = [route.doc.notes]
-        .into_iter()
-        .filter(|notes| !notes.is_empty())
-        .chain(permission_note.as_deref())
-        .chain(linotp_note.as_deref())
-        .collect();
+    let notes = (!route.doc.notes.is_empty()).then(|| route.doc.notes.to_owned());
+    let description: Vec<String> = [notes, permission_note, linotp_note].into_iter().flatten().collect();
     if !description.is_empty() {
         insert(&mut operation, "description", json!(description.join("\n\n")));
     }

@@ -25,7 +25,7 @@ use http::header::{CONTENT_TYPE, COOKIE, SET_COOKIE};
 use http::{Request, Response, StatusCode};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
-use tessera_api::{Api, ApiSettings, Routes, router};
+use tessera_api::{Api, ApiSettings, Routes, services};
 use tessera_benches::{full_or_brief, size};
 use tessera_core::record::{Key, Record, TokenV1, UsageV1};
 use tessera_core::state::StateRead as _;
@@ -183,7 +183,7 @@ fn main() {
         let leader = nodes[0].store().status().leader.unwrap();
         let node = &nodes[usize::try_from(leader).unwrap() - 1];
         let api = Api { node: node.clone(), settings: ApiSettings::default() };
-        let admin = Admin::login(router(api).unwrap()).await;
+        let admin = Admin::login(services(api).unwrap().0).await;
         populate(dir.path(), node, &admin, tokens).await;
         println!("{tokens} tokens of {USERS} users, {iterations} requests each, sent sequentially");
         for (name, query, page) in QUERIES {

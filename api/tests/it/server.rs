@@ -8,7 +8,7 @@ use http::header::{CONTENT_TYPE, COOKIE, SET_COOKIE};
 use http::{HeaderMap, Method, Request, StatusCode};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
-use tessera_api::{Api, ApiSettings, Routes, router};
+use tessera_api::{Api, ApiSettings, Routes, services};
 use tessera_core::record::{ApplicationV1, ConnectionV1, Key, Record};
 use tessera_core::state::txn::Txn;
 use tessera_node::keys::ClusterKeys;
@@ -196,7 +196,7 @@ impl Server {
     /// Starts a node without waiting for it to be ready.
     pub(crate) async fn spawn(dir: tempfile::TempDir, config: NodeConfig, settings: ApiSettings) -> Self {
         let node = Node::start(config).await.unwrap();
-        let router = router(Api { node: node.clone(), settings }).unwrap();
+        let (router, _) = services(Api { node: node.clone(), settings }).unwrap();
         Self { router, node, dir }
     }
 

@@ -89,10 +89,9 @@ pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params
 impl Params {
     fn parse_urlencoded(&mut self, text: &[u8]) -> Result<(), DecodeError> {
         for pair in text.split(|byte| *byte == b'&').filter(|pair| !pair.is_empty()) {
-            let at = pair.iter().position(|byte| *byte == b'=').unwrap_or(pair.len());
-            let (name, value) = pair.split_at_checked(at).unwrap_or((pair, b""));
-            let (name, value) =
-                (self.decode_form_text(name), self.decode_form_text(value.get(1..).unwrap_or_default()));
+            let mut parts = pair.splitn(2, |byte| *byte == b'=');
+            let name = self.decode_form_text(parts.next().unwrap_or_default());
+            let value = self.decode_form_text(parts.next().unwrap_or_default());
             self.add(&name, value.into_owned())?;
         }
         Ok(())
