@@ -53,8 +53,8 @@ pub fn digest_hex(suite: &Suite, text: &str) -> String {
 /// `DataInput = OCRASuite | 00 | C | Q | P | S | T` (RFC 6287 section 5.1).
 fn data_input(suite: &Suite, input: &Input<'_>) -> Option<Zeroizing<Vec<u8>>> {
     let session = suite.session.unwrap_or_default();
-    let mut data = Zeroizing::new(Vec::with_capacity(suite.text().len() + QUESTION_BYTES + session + 100));
-    data.extend_from_slice(suite.text().as_bytes());
+    let mut data = Zeroizing::new(Vec::with_capacity(suite.text.len() + QUESTION_BYTES + session + 100));
+    data.extend_from_slice(suite.text.as_bytes());
     data.push(0);
     if suite.counter {
         data.extend_from_slice(&input.counter.to_be_bytes());

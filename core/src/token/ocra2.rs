@@ -72,7 +72,7 @@ impl TokenRules for Ocra2 {
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let suite = select_suite(request, &draft.token, &cx.view.configuration().settings)?;
         draft.token.digits = if suite.digits == 0 { UNTRUNCATED_DIGITS } else { suite.digits };
-        draft.token.info.insert(SUITE.into(), InfoValue::Text(suite.text().into()));
+        token_info::set_text(&mut draft.token.info, SUITE, &suite.text);
         if let Some(pin) = &request.device_pin {
             draft.device_pin = Some(pin.clone());
         }

@@ -184,14 +184,12 @@ impl TokenRules for Push {
             stored.question.as_ref().is_some_and(|question| question.right != response.answer);
         Ok(match (is_signed, &response.accept) {
             (false, _) => Verification::WRONG,
-            (true, Some(_)) if is_wrong_button => {
-                Verification::Declined { reason: DeclineReason::WrongButton }
-            }
+            (true, Some(_)) if is_wrong_button => Verification::Declined(DeclineReason::WrongButton),
             (true, Some(_)) => Verification::Accepted(Proof::with_counter(1)),
             (true, None) if response.reason.as_deref() == Some(FRAUD_REASON) => {
-                Verification::Declined { reason: DeclineReason::NotInitiatedByUser }
+                Verification::Declined(DeclineReason::NotInitiatedByUser)
             }
-            (true, None) => Verification::Declined { reason: DeclineReason::Unspecified },
+            (true, None) => Verification::Declined(DeclineReason::Unspecified),
         })
     }
 

@@ -110,30 +110,27 @@ impl<T: Upstream> TokenRules for T {
             }
             _ => return Ok(Verification::WRONG),
         };
-        Ok(match reply {
-            RemoteReply::Accepted => Verification::Accepted(Proof::NO_COUNTER),
-            RemoteReply::Rejected => Verification::WRONG,
-            RemoteReply::Challenged { state, message } => relay_challenge(attempt, state, message),
-            RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
-                Ok(reply) => {
-                    let text = |pointer: &str| reply.pointer(pointer).and_then(Value::as_str);
-                    match text("/detail/transactionid") {
-                        _ if is_success(&reply) => {
-                            let lengths = reported_lengths(&reply);
-                            Verification::Accepted(Proof { lengths, ..Proof::NO_COUNTER })
-                        }
-                        _ if reports_outage(&reply) => {
-                            return Err(TokenError::Unusable(
-                                "the remote OTP server failed to check the login",
-                            ));
-                        }
-                        Some(id) => relay_challenge(attempt, id, text("/detail/message").unwrap_or_default()),
-                        None => Verification::WRONG,
-                    }
-                }
-                Err(_) => return Err(TokenError::Unusable("the remote OTP server's reply is not JSON")),
-            },
-        })
+        let body = match reply {
+            RemoteReply::Accepted => return Ok(Verification::Accepted(Proof::NO_COUNTER)),
+            RemoteReply::Rejected => return Ok(Verification::WRONG),
+            RemoteReply::Challenged { state, message } => {
+                return Ok(relay_challenge(attempt, state, message));
+            }
+            RemoteReply::Http(body) => body,
+        };
+        let reply: Value = serde_json::from_str(body)
+            .map_err(|_| TokenError::Unusable("the remote OTP server's reply is not JSON"))?;
+        let text = |pointer: &str| reply.pointer(pointer).and_then(Value::as_str);
+        match text("/detail/transactionid") {
+            _ if is_success(&reply) => {
+                Ok(Verification::Accepted(Proof { lengths: reported_lengths(&reply), ..Proof::NO_COUNTER }))
+            }
+            _ if reports_outage(&reply) => {
+                Err(TokenError::Unusable("the remote OTP server failed to check the login"))
+            }
+            Some(id) => Ok(relay_challenge(attempt, id, text("/detail/message").unwrap_or_default())),
+            None => Ok(Verification::WRONG),
+        }
     }
 
     /// Issues a local challenge without involving the remote server.

@@ -188,9 +188,7 @@ pub enum Verification {
     Refused(ResyncUpdate),
     /// The remote server responded with a challenge.
     Challenged(NewChallenge),
-    Declined {
-        reason: DeclineReason,
-    },
+    Declined(DeclineReason),
     /// Verification failed for a specific reason that should be recorded in the audit log.
     Rejected {
         reason: String,
@@ -307,18 +305,12 @@ impl UpcomingOtps {
         }
     }
 
-    #[must_use]
-    pub const fn len(&self) -> usize {
+    pub(crate) const fn len(&self) -> usize {
         match self {
             Self::Counters(values) => values.len(),
             Self::Steps { values, .. } => values.len(),
             Self::Days(values) => values.len(),
         }
-    }
-
-    #[must_use]
-    pub const fn is_empty(&self) -> bool {
-        self.len() == 0
     }
 }
 

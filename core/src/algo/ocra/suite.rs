@@ -39,7 +39,8 @@ pub struct InvalidSuite(pub &'static str);
 /// A parsed OCRA suite, which defines the hash function and its inputs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Suite {
-    text: Box<str>,
+    /// The original suite string, which is part of the data input.
+    pub text: String,
     pub hash: HashAlgorithm,
     /// Response length in digits; 0 keeps all digits.
     pub digits: u32,
@@ -83,12 +84,6 @@ impl Suite {
             return Err(InvalidSuite("a challenge (Q) is required"));
         }
         Ok(suite)
-    }
-
-    /// Returns the original suite string, which is part of the data input.
-    #[must_use]
-    pub fn text(&self) -> &str {
-        &self.text
     }
 
     /// Adds a data input, rejecting duplicates.

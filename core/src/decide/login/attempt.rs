@@ -381,7 +381,7 @@ impl<'a> TokenChecker<'a> {
             }
             Verification::Refused(_)
             | Verification::Challenged(_)
-            | Verification::Declined { .. }
+            | Verification::Declined(_)
             | Verification::Rejected { .. } => {
                 if otp_first {
                     CheckResult::Invalid

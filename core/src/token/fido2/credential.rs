@@ -22,7 +22,7 @@ pub(super) const USER_HANDLE: &str = "user_handle";
 /// values are in the usage record.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct StoredCredential {
+pub(crate) struct StoredCredential {
     pub(super) credential_id: String,
     /// The CBOR-encoded key, as received.
     pub(super) public_key: String,

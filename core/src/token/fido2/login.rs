@@ -49,8 +49,7 @@ impl Fido2Challenge {
         challenge: String,
         user_verification: String,
     ) -> Result<Self, Stop> {
-        let stored = load_credential(token)?;
-        require_allowed_authenticator_model(cx, &stored, subject)?;
+        let stored = require_allowed_model(cx, token, subject)?;
         let origins = Origins::for_login(cx, subject, &stored)?;
         let allowed_algorithms = Vec::new();
         Ok(Self { challenge, user_verification, allowed_algorithms, origins, refuses_subdomains: true })
@@ -108,22 +107,15 @@ fn load_credential(token: &TokenV1) -> Result<StoredCredential, Refusal> {
     StoredCredential::from_token(token).map_err(|error| Refusal::Internal(error.to_string().into()))
 }
 
-/// Rejects the login unless `authorization` policies allow the passkey's authenticator model.
+/// Returns the token's passkey, or rejects the login unless `authorization` policies allow its authenticator model.
 pub(crate) fn require_allowed_model(
     cx: &mut Context<'_>,
     token: &TokenV1,
     subject: PolicyTarget<'_>,
-) -> Result<(), Stop> {
-    require_allowed_authenticator_model(cx, &load_credential(token)?, subject)
-}
-
-fn require_allowed_authenticator_model(
-    cx: &mut Context<'_>,
-    stored: &StoredCredential,
-    subject: PolicyTarget<'_>,
-) -> Result<(), Stop> {
+) -> Result<StoredCredential, Stop> {
+    let stored = load_credential(token)?;
     if is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?, &stored.aaguid) {
-        return Ok(());
+        return Ok(stored);
     }
     Err(Refusal::Denied(text!(error_authenticator_model_aaguid_not, aaguid = stored.aaguid)).into())
 }
@@ -141,7 +133,6 @@ pub(super) fn issue_challenge(
     let root = transaction_root(trigger.transaction_id);
     let challenge =
         base64url::encode(&hmac_sha256(cx.facts.entropy, &[b"passkeys ", root.as_str().as_bytes()]));
-
     let question = Fido2Challenge::for_login(cx, (trigger.token, subject), challenge, verification)?;
     let seconds = validity_seconds(&cx.view.configuration().settings, trigger.token);
     let request = json!({

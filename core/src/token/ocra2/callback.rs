@@ -7,7 +7,9 @@ use crate::policy::catalogue::Action;
 use crate::token::init::CallbackParams;
 use crate::token::prelude::*;
 
-/// Returns the token's callback URL, which is empty unless a policy sets one. Fails if the token's realms have different URLs.
+/// Returns the token's callback URL, which is empty unless a policy sets one.
+///
+/// Fails if the token's realms have different URLs.
 pub(crate) fn url(
     cx: &mut Context<'_>,
     action: &Action<Box<str>>,

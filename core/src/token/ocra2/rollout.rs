@@ -113,7 +113,7 @@ pub(super) fn begin(
     draft.token.active = false;
     let token_ref = (&draft.serial, &draft.token);
     let callback = callback::url(cx, &QRTANURL_INIT, &request.ocra.callback, token_ref, "")?;
-    let parameters = [("sh", secret.expose()), ("os", suite.text()), ("se", draft.serial.as_str())];
+    let parameters = [("sh", secret.expose()), ("os", suite.text.as_str()), ("se", draft.serial.as_str())];
     let import = SecretText::new(build_url("init", &parameters, &callback));
     draft.detail = vec![
         ("sharedsecret", EnrollmentDetail::Text(secret.clone())),

@@ -63,7 +63,7 @@ impl TokenChecker<'_> {
             match self.verify(cx, subject, otp, Some(answered))? {
                 Verification::Accepted(proof) => return Ok(CheckResult::answered(proof, Some(found))),
                 Verification::Challenged(challenge) => return Ok(CheckResult::Challenged(Some(challenge))),
-                Verification::Declined { reason } => {
+                Verification::Declined(reason) => {
                     return Ok(CheckResult::Declined { answered: found.clone(), reason });
                 }
                 Verification::Refused(_) | Verification::Rejected { .. } => {}
