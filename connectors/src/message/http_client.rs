@@ -1,6 +1,5 @@
 //! HTTP requests to providers: TLS, proxies, authentication, redirects and status codes.
 
-use std::ops::Deref;
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
@@ -71,17 +70,11 @@ impl Proxies {
 }
 
 /// Builds requests like a [`Client`]. They must go through [`send`], which checks their proxy.
+#[derive(derive_more::Deref)]
 pub(super) struct ProviderClient {
+    #[deref]
     client: Client,
     proxies: Proxies,
-}
-
-impl Deref for ProviderClient {
-    type Target = Client;
-
-    fn deref(&self) -> &Client {
-        &self.client
-    }
 }
 
 /// Builds a client with the configured certificates and proxy.

@@ -121,13 +121,9 @@ impl<'a> Event<'a> {
 }
 
 /// Displays a time as in RFC 3339, with milliseconds.
+#[derive(derive_more::Display)]
+#[display("{:.3}Z", _0.to_civil())]
 struct Timestamp(UnixMillis);
-
-impl fmt::Display for Timestamp {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:.3}Z", self.0.to_civil())
-    }
-}
 
 fn append(out: &mut Vec<u8>, text: fmt::Arguments<'_>) {
     // Writing to a `Vec` cannot fail.

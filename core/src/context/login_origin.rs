@@ -118,7 +118,8 @@ impl fmt::Display for LoginNetwork {
 }
 
 /// The unit of blocking and of fair shares: an IPv4 address or an IPv6 /64, in which one host can use any address.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, derive_more::Display)]
+#[display("{_0}{}", if _0.is_ipv6() { "/64" } else { "" })]
 pub struct Source(IpAddr);
 
 impl Source {
@@ -137,12 +138,6 @@ impl Source {
 
     pub(crate) const fn first_address(self) -> IpAddr {
         self.0
-    }
-}
-
-impl fmt::Display for Source {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.0, if self.0.is_ipv6() { "/64" } else { "" })
     }
 }
 

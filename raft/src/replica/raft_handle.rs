@@ -1,7 +1,6 @@
 //! The handle to openraft. Reads and awaits its metrics without holding their locks.
 
 use std::collections::BTreeMap;
-use std::ops::Deref;
 
 use openraft::RaftMetrics;
 use openraft::async_runtime::WatchReceiver as _;
@@ -15,18 +14,11 @@ use crate::replica::state_machine::StateMachine;
 pub(crate) type ServerMetrics = RaftServerMetrics<TypeConfig>;
 type Inner = openraft::Raft<TypeConfig, StateMachine>;
 
-#[derive(Clone)]
+#[derive(Clone, derive_more::Deref)]
 pub(crate) struct Raft {
+    #[deref]
     inner: Inner,
     server: watch::Receiver<ServerMetrics>,
-}
-
-impl Deref for Raft {
-    type Target = Inner;
-
-    fn deref(&self) -> &Inner {
-        &self.inner
-    }
 }
 
 impl Raft {

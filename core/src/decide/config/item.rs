@@ -1,7 +1,6 @@
 //! Items: configuration records as tables of fields.
 
 use crate::operation;
-use std::fmt;
 use tessera_proto::{Operation, ParamType};
 
 use serde::{Deserialize, Serialize};
@@ -70,7 +69,8 @@ impl Kind {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, derive_more::Display)]
+#[display("{}.{name}", kind.section())]
 pub(super) struct ItemId {
     pub(super) kind: Kind,
     pub(super) name: String,
@@ -148,12 +148,6 @@ impl ItemId {
     /// Returns true for the settings that name the default realm and the default providers.
     pub(super) fn selects_default(&self) -> bool {
         self.kind == Kind::Setting && Kind::all().any(|kind| kind.default_setting() == Some(&self.name))
-    }
-}
-
-impl fmt::Display for ItemId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.kind.section(), self.name)
     }
 }
 

@@ -34,16 +34,11 @@ impl Impact {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, derive_more::Display)]
+#[display("{login}@{realm}")]
 pub struct Person {
     pub login: String,
     pub realm: RealmName,
-}
-
-impl std::fmt::Display for Person {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}@{}", self.login, self.realm)
-    }
 }
 
 /// What people logged in to.

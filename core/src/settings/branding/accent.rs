@@ -1,11 +1,10 @@
 //! The accent colour of the web pages.
 
-use std::fmt;
-
 use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 
 /// An sRGB colour: red, green and blue.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("#{}", HEX.encode(_0))]
 pub struct Colour(pub [u8; 3]);
 
 impl Colour {
@@ -18,12 +17,6 @@ impl Colour {
             ref digits => digits.try_into().ok()?,
         };
         HEX.decode(&digits).ok()?.try_into().ok().map(Self)
-    }
-}
-
-impl fmt::Display for Colour {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "#{}", HEX.encode(&self.0))
     }
 }
 
