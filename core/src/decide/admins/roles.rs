@@ -1,10 +1,10 @@
 //! Assigns, lists and removes [roles](crate::policy::role).
 
 pub(crate) mod bindings;
-pub(crate) mod groups;
+mod groups;
 pub(crate) mod list;
 mod params;
-pub(crate) mod renamed_users;
+mod renamed_users;
 pub(crate) mod store;
 
 use super::set_audit_user;
@@ -65,6 +65,22 @@ impl Request for RemoveRole {
             cx.audit.success |= store::remove(cx, &name)?;
         }
         Ok(cx.audit.success)
+    }
+}
+
+/// Returns a directory's user or group as the directory names it, and every name under which it has a role now.
+pub(crate) fn identify(cx: &mut Context<'_>, holder: &Holder) -> Result<(Holder, BTreeSet<Holder>), Stop> {
+    match holder {
+        Holder::Group { resolver, group, id } => groups::identify(cx, resolver, id.as_ref().unwrap_or(group)),
+        Holder::User { resolver, .. } => {
+            let (found, user) = cx.uncached(|cx| params::find_holder(cx, &holder.into()))?;
+            let policies = &cx.view.configuration().policies;
+            Ok((
+                found,
+                user.iter().flat_map(|user| renamed_users::all_names(policies, resolver, user)).collect(),
+            ))
+        }
+        Holder::Local(_) | Holder::Resolver(_) | Holder::ApiKey(_) => Ok((holder.clone(), BTreeSet::new())),
     }
 }
 

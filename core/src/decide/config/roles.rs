@@ -1,14 +1,12 @@
 //! The `[roles]` table of a file, which stands for the policies that `tessera admin role set` writes.
 //!
-//! Unlike that command, a file needs no holder to exist, because accounts are not in it, and it never binds a role to
-//! another account.
+//! Unlike that command, a file needs no local account to exist, because accounts are not in it, and it never binds a stored
+//! role to another account.
 
 use serde_json::{Value, json};
 
 use super::item::{Item, ItemId, Kind, Targets};
-use crate::decide::admins::roles::renamed_users::all_names;
-use crate::decide::admins::roles::{RoleHolder, RoleParams, add_to_admin_realm, groups, store};
-use crate::decide::directory::user_by_login;
+use crate::decide::admins::roles::{RoleHolder, RoleParams, add_to_admin_realm, identify, store};
 use crate::decide::prelude::*;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::record::GroupV1;
@@ -117,60 +115,35 @@ struct Listed {
 }
 
 impl Listed {
-    /// Asks a directory about every role that is new, and about no other, so that an unchanged file applies during an outage.
+    /// Looks the holder up like the command. If that fails, only a role that cannot add to another is written unchecked:
+    /// one that is stored already, or one of a directory's first, so that a new cluster can be set up during an outage.
     fn add(&mut self, cx: &mut Context<'_>, entry: &Entry, before: &Configuration) -> Result<(), Stop> {
-        let (assignment, realms) = entry.read(&cx.view.configuration())?;
-        let stored = before.policies.roles();
-        let is_new = !stored.contains_key(&assignment);
-        let Assignment { mut holder, role } = assignment;
-        if let Holder::Group { resolver, group, id: None } = &holder {
-            holder = groups::find(cx, resolver, group)?;
-        } else if is_new {
-            // A directory's first roles cannot add to any other, so a new cluster can be set up without it.
-            let is_first = stored.keys().all(|other| other.holder.directory() != holder.directory());
-            match self.look_up(cx, &holder, before) {
-                Err(Stop::Refuse(refusal)) if is_first => {
-                    self.warnings.push(format!("roles: {holder} was not checked: {refusal}"));
-                }
-                found => holder = found?,
+        let (Assignment { holder: written, role }, realms) = entry.read(&cx.view.configuration())?;
+        let lacks_id = matches!(written, Holder::Group { id: None, .. });
+        let has_label = |known: &Holder| matches!(known, Holder::Group { group, .. } if lacks_id && group.eq_ignore_ascii_case(written.name()));
+        let mut stored = before.policies.roles();
+        stored.retain(|known, _| known.holder.resolver() == written.resolver());
+        let mut with_role = stored.keys().filter(|known| known.role == role).map(|known| &known.holder);
+        let unchanged = with_role.find(|known| **known == written || has_label(known)).cloned();
+        let holder = match identify(cx, &written) {
+            Ok((found, names)) => {
+                // A stored role keeps its name, and with it the account that it is bound to.
+                let holder =
+                    unchanged.filter(|name| *name == written || names.contains(name)).unwrap_or(found);
+                self.other_names.extend(names.into_iter().filter(|name| *name != holder));
+                holder
             }
-        }
+            Err(Stop::Refuse(refusal)) if unchanged.is_some() || (stored.is_empty() && !lacks_id) => {
+                self.warnings.push(format!("roles: {written} was not checked: {refusal}"));
+                unchanged.unwrap_or(written)
+            }
+            Err(stop) => return Err(stop),
+        };
         let is_repeated = self.roles.insert(holder.clone(), (role, realms)).is_some();
         if is_repeated || self.other_names.iter().any(|name| self.roles.contains_key(name)) {
             return Err(Refusal::Invalid(format!("{holder} is listed twice").into()).into());
         }
         Ok(())
-    }
-
-    /// Returns the holder as its directory names it, and notes its other names.
-    fn look_up(
-        &mut self,
-        cx: &mut Context<'_>,
-        holder: &Holder,
-        before: &Configuration,
-    ) -> Result<Holder, Stop> {
-        let (found, names) = match holder {
-            Holder::Group { resolver, group, id } => {
-                groups::identify(cx, resolver, id.as_ref().unwrap_or(group))?
-            }
-            Holder::User { resolver, login } => {
-                let spec = cx.view.configuration().resolver_spec(resolver);
-                let spec = spec.ok_or_else(|| Refusal::UnknownResolver(resolver.clone()))?;
-                match cx.uncached(|cx| user_by_login(cx, &spec, login))?.answered_by(resolver)? {
-                    Some(user) if !user.login.is_empty() => (
-                        Holder::User { resolver: resolver.clone(), login: user.login.clone() },
-                        all_names(&before.policies, resolver, &user),
-                    ),
-                    Some(_) | None => {
-                        self.warnings.push(format!("roles: {holder} does not exist"));
-                        return Ok(holder.clone());
-                    }
-                }
-            }
-            Holder::Local(_) | Holder::Resolver(_) | Holder::ApiKey(_) => return Ok(holder.clone()),
-        };
-        self.other_names.extend(names.into_iter().filter(|name| *name != found));
-        Ok(found)
     }
 }
 
@@ -181,7 +154,7 @@ pub(super) fn write(
     targets: &Targets,
     before: &Configuration,
 ) -> Result<Vec<String>, Stop> {
-    // Pruning has deleted the earlier roles by now, which say what a group's name means.
+    // Pruning has deleted the earlier roles by now, among which a holder's other names are found.
     let configuration = Arc::new(cx.view.pending_configuration(Some(before.policies.clone())));
     cx.view.override_configuration(configuration);
     let mut listed = Listed::default();

@@ -81,12 +81,28 @@ pub(super) fn check_exemptions(cx: &mut Context<'_>, after: &Configuration) -> R
 /// Fails if a holder would get a second role. A role's policies are named after it, so an older role that an undo or a
 /// file of policies brings back would not replace the current one.
 pub(super) fn check_second_roles(before: &Configuration, after: &Configuration) -> Result<(), Refusal> {
-    let (stored, mut roles) = (before.policies.roles(), after.policies.roles());
-    roles.retain(|role, account| role.role != Role::Custom && *account != Some(&BoundAccount::Removed));
-    for [one, other] in Vec::from_iter(roles.into_keys()).array_windows() {
-        if one.holder == other.holder && !(stored.contains_key(one) && stored.contains_key(other)) {
-            let (holder, first, second) = (&one.holder, one.role.name(), other.role.name());
-            return Err(Refusal::Conflict(text!(error_holder_would_have_two_roles, holder, first, second)));
+    let (stored, mut seen) = (before.policies.roles(), BTreeMap::new());
+    for (one, account) in after.policies.roles().into_iter().filter(|(one, _)| one.role != Role::Custom) {
+        let holder = &one.holder;
+        // A renamed user or group has its roles under several names, but under one ID.
+        let id = match (account, holder) {
+            (Some(BoundAccount::Removed), _) => continue,
+            (Some(BoundAccount::DirectoryUser(id)), _) => Some(format!("user {id}")),
+            (None, Holder::Group { id: Some(id), .. }) => Some(format!("group {id}")),
+            (None, _) => None,
+        };
+        for key in id.into_iter().chain([holder.condition()]) {
+            if let Some(other) = seen.insert((holder.resolver(), key), one)
+                && !(stored.contains_key(one) && stored.contains_key(other))
+            {
+                let (first, second) = (other.role.name(), one.role.name());
+                return Err(Refusal::Conflict(text!(
+                    error_holder_would_have_two_roles,
+                    holder,
+                    first,
+                    second
+                )));
+            }
         }
     }
     Ok(())

@@ -6,6 +6,8 @@ use tessera_core::decide::admins::roles::{ListRoles, RoleHolder, RoleParams, Set
 use tessera_core::decide::config::ExportConfig;
 use tessera_core::decide::system::applications::{AddApplicationKey, RevokeApplicationKey};
 use tessera_core::decide::system::self_enrollment::{GetSelfEnrollment, SetSelfEnrollment};
+use tessera_core::user::UserEntry;
+use tessera_core::user::group::Group;
 
 use super::*;
 
@@ -318,8 +320,54 @@ fn a_listed_holder_keeps_no_role_under_another_name() {
     assert_rejected(&mut state, request(&other), "unavailable");
     assert_export_changes_nothing(&mut state);
     state.unavailable_resolvers.clear();
-    let warnings = apply(&mut state, &other).unwrap().warnings;
-    assert!(warnings[0].contains("audrey") && warnings[0].ends_with("does not exist"), "{warnings:?}");
+    assert_rejected(&mut state, request(&other), "not found");
+}
+
+#[test]
+fn a_rename_lets_no_earlier_role_come_back_or_stay() {
+    let mut state = guide_site();
+    let change_user = |state: &mut TestState, change: &dyn Fn(&mut UserEntry)| {
+        change(std::sync::Arc::make_mut(&mut state.directory.last_mut().unwrap().entry));
+    };
+    change_user(&mut state, &|user| user.user_id = "0b0f7b52-5c5e-4a0f-9d43-0c7b3e1f6a11".into());
+    let set_role = |state: &mut TestState, login: &str, role: &str| {
+        let (username, resolver) = (Some(login.to_owned()), Some("staff".to_owned()));
+        let holder = RoleHolder { username, resolver, ..RoleHolder::default() };
+        state.run(&SetRole { holder, role: RoleParams { name: Some(role.into()), realms: None } }).unwrap();
+    };
+    set_role(&mut state, "audra", "administrator");
+    let older = json!({ "policies": export(&mut state)["policies"] });
+    change_user(&mut state, &|user| user.login = "emma".to_owned());
+    set_role(&mut state, "emma", "auditor");
+    assert_rejected(&mut state, request(&older), "both the roles");
+
+    // Once that has been enforced, a file that lists the user takes the second role away, though its own is unchanged.
+    let mut enforced = request(&older);
+    enforced.options.enforce = true;
+    state.run(&enforced).unwrap();
+    apply(&mut state, &json!({ "roles": { "auditor": [{ "resolver": "staff", "login": "emma" }] } }))
+        .unwrap();
+    assert_eq!(roles(&mut state), ["admin owner", "emma auditor", "helpdesk helpdesk"]);
+}
+
+#[test]
+fn a_group_without_an_id_is_the_one_that_has_the_name_now() {
+    let mut state = guide_site();
+    let (user, group) =
+        (state.directory.last_mut().unwrap(), |id, name| std::sync::Arc::new(Group::new(id, name)));
+    std::sync::Arc::make_mut(&mut user.entry).groups.list =
+        vec![group("helpdesk", "alumni"), group("new", "desk")];
+    let mut file = json!({ "roles": { "auditor": [{ "resolver": "staff", "group": "desk" }] } });
+    apply(&mut state, &file).unwrap();
+    let user = state.directory.last_mut().unwrap();
+    std::sync::Arc::make_mut(&mut user.entry).groups.list =
+        vec![group("new", "former"), group("newer", "desk")];
+    file["roles"] = json!({ "administrator": file["roles"]["auditor"] });
+    apply(&mut state, &file).unwrap();
+    assert_eq!(
+        short(&mut state)["roles"]["administrator"],
+        json!([{ "resolver": "staff", "group": "desk", "id": "newer" }])
+    );
 }
 
 #[test]

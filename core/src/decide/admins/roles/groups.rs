@@ -37,7 +37,7 @@ fn look_up(cx: &mut Context<'_>, resolver: &str, name: &str) -> Result<(GroupV1,
 }
 
 /// Like [`look_up`], but returns the group as a holder.
-pub(crate) fn identify(
+pub(super) fn identify(
     cx: &mut Context<'_>,
     resolver: &str,
     name: &str,
@@ -60,16 +60,6 @@ pub(super) fn make_room(cx: &mut Context<'_>, holder: Holder) -> Result<Holder, 
         store::remove(cx, name)?;
     }
     Ok(found)
-}
-
-/// Returns the holder that a name in a file means: the group that has a role under it, or else the directory's.
-pub(crate) fn find(cx: &mut Context<'_>, resolver: &str, name: &str) -> Result<Holder, Stop> {
-    let mut named =
-        listed(cx, resolver, |label, id| id == Some(name) || Group::new(label, label).is_called(name));
-    match named.pop_first() {
-        Some(only) if named.is_empty() => Ok(only),
-        _ => make_room(cx, Holder::Group { resolver: resolver.to_owned(), group: name.to_owned(), id: None }),
-    }
 }
 
 /// Returns the holders that a group's name, DN or ID selects. Asks the directory only if none is listed under it.

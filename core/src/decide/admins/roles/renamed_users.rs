@@ -24,7 +24,7 @@ fn listed_names(policies: &PolicySet, resolver: &str, user: &UserEntry) -> BTree
 }
 
 /// Returns every name under which a user has a role, including those that a file has written and nothing has bound yet.
-pub(crate) fn all_names(policies: &PolicySet, resolver: &str, user: &UserEntry) -> BTreeSet<Holder> {
+pub(super) fn all_names(policies: &PolicySet, resolver: &str, user: &UserEntry) -> BTreeSet<Holder> {
     let unbound = bindings::unbound_roles(policies).into_iter().map(|role| role.holder);
     let own = unbound.filter(|holder| holder.resolver() == resolver && holder.has_login_of(user));
     own.chain(listed_names(policies, resolver, user)).collect()
