@@ -301,6 +301,7 @@ async fn no_part_of_a_list_is_lost() {
         ("/system/setSink", format!("{sink}&type=login.*"), "use 'types'"),
         ("/system/setSink", format!("{sink}&types=login.*&types=token.*"), "use 'types[]'"),
         ("/system/setSink", format!("{sink}&types=login.*&types[]=token.*"), "use 'types[]'"),
+        ("/admins/roles/set", "username=admin&role=owner&realm.0=a".to_owned(), "use 'realms[]'"),
         ("/admins/roles/set", "username=admin&role=owner&realms[0]=a".to_owned(), "use 'realms[]'"),
         ("/admins/roles/set", "username=admin&role=owner&Realms=a".to_owned(), "use 'realms'"),
         ("/admins/roles/set", "username=admin&role=owner&relams=a".to_owned(), "use 'realms'"),

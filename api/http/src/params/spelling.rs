@@ -14,20 +14,18 @@ impl Params {
     /// one slip away from a known one. Without `realms` or `groups`, for example, a change covers everyone.
     pub(crate) fn refuse_slips(&self, known: &[Param]) -> Result<(), Refusal> {
         for (name, _) in self.iter() {
-            // Some libraries number the elements of a list.
-            if let Some((list, _)) = name.split_once('[')
-                && known.iter().any(|param| param.name == list)
-            {
-                return Err(invalid_param(name, format!("unknown parameter; use '{list}[]'")));
-            }
+            // Some libraries number the elements of a list, as in `realms[0]` or `realms.0`.
+            let stem = name.split(['[', '.']).next().unwrap_or(name);
+            let is_meant = |param: &&Param| distance(stem, param.name).is_some_and(|slips| slips <= 1);
+            let brackets = if stem == name { "" } else { "[]" };
             let problem = match known.iter().find(|param| param.name == name) {
                 Some(param) => (matches!(param.kind, ParamType::List | ParamType::Text)
                     && self.repeated.contains(name))
                 .then(|| format!("was sent twice; use '{name}[]' for a list")),
-                None => {
-                    (known.iter().find(|param| distance(name, param.name).is_some_and(|slips| slips <= 1)))
-                        .map(|param| format!("unknown parameter; use '{}'", param.name))
-                }
+                None => known
+                    .iter()
+                    .find(is_meant)
+                    .map(|param| format!("unknown parameter; use '{}{brackets}'", param.name)),
             };
             if let Some(problem) = problem {
                 return Err(invalid_param(name, problem));
