@@ -13,7 +13,7 @@ const PAGE_ROUTES: &str = include_str!("../../../web/src/routes.rs");
 fn pages_that_accept_post() -> impl Iterator<Item = &'static str> {
     PAGE_ROUTES.split("_page(").filter_map(|call| {
         let (path, rest) = call.trim_start().strip_prefix('"')?.split_once("\",")?;
-        (!rest.split_once(',')?.0.ends_with("Get")).then_some(path)
+        (!rest.split([',', ')']).next()?.ends_with("Get")).then_some(path)
     })
 }
 
