@@ -293,17 +293,30 @@ pub fn find(cx: &mut Context<'_>, realm: &RealmName, name: &str) -> Result<Group
 }
 
 /// Like [`find_in`], for requests that may not have the time to list a large directory. Lists it only if the cached
-/// roster lacks the name, or has a group that was deleted since.
+/// roster lacks the name, or has a group that was deleted or renamed since.
 pub(crate) fn find_existing(
     cx: &mut Context<'_>,
     specs: &[ResolverSpec],
     name: &str,
 ) -> Result<(GroupV1, Arc<Group>), Stop> {
     match find_in(cx, specs, name, Freshness::Cached) {
-        Ok(found) if is_readable(cx, &found.0)? => Ok(found),
+        Ok(found) if is_readable(cx, &found.0)? && has_kept_name(cx, &found.0)? => Ok(found),
         ask @ Err(Stop::Ask(_)) => ask,
         Ok(_) | Err(_) => find_in(cx, specs, name, Freshness::Current),
     }
+}
+
+/// Asks for the groups of one member, because a name that has passed to another group must not select this one.
+fn has_kept_name(cx: &mut Context<'_>, group: &GroupV1) -> Result<bool, Stop> {
+    let Some(resolver) = cx.view.configuration().resolver_spec(group.resolver.as_str()) else {
+        return Ok(false);
+    };
+    let roster = roster(cx, &resolver, Freshness::Cached)?.needed_to("read a group")?;
+    let is_member = |user: &&RosterUser| user.groups.iter().any(|own| own.id == group.id);
+    let Some(member) = roster.users().iter().find(is_member) else { return Ok(true) };
+    let owner = Owner { resolver, user_id: member.user_id.clone() };
+    let own = read_groups(cx, &owner, None)?.needed_to("read a group")?;
+    Ok(own.list.iter().any(|own| own.id == group.id && *own.name == *group.name))
 }
 
 /// Like [`find`], in these resolvers.

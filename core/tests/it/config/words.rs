@@ -6,6 +6,8 @@ use tessera_core::decide::admins::roles::{ListRoles, RoleHolder, RoleParams, Set
 use tessera_core::decide::config::ExportConfig;
 use tessera_core::decide::system::applications::{AddApplicationKey, RevokeApplicationKey};
 use tessera_core::decide::system::self_enrollment::{GetSelfEnrollment, SetSelfEnrollment};
+use tessera_core::decision::facts::{Answer, Question};
+use tessera_core::resolver::roster::{Freshness, Roster};
 use tessera_core::user::UserEntry;
 use tessera_core::user::group::Group;
 
@@ -359,6 +361,11 @@ fn a_group_without_an_id_is_the_one_that_has_the_name_now() {
         vec![group("helpdesk", "alumni"), group("new", "desk")];
     let mut file = json!({ "roles": { "auditor": [{ "resolver": "staff", "group": "desk" }] } });
     apply(&mut state, &file).unwrap();
+    // The node still has the list of users from before the rename.
+    let user = state.directory.last().unwrap();
+    let resolver = Configuration::load(&state).sources[&user.resolver].clone();
+    let listed = Answer::Roster(Roster::from_entries(std::slice::from_ref(&user.entry)).into());
+    state.answers.push((Question::Roster { resolver, freshness: Freshness::Cached }, listed));
     let user = state.directory.last_mut().unwrap();
     std::sync::Arc::make_mut(&mut user.entry).groups.list =
         vec![group("new", "former"), group("newer", "desk")];
