@@ -12,7 +12,7 @@ use crate::decide::directory::{UserLookup, user_by_login};
 use crate::decide::prelude::*;
 use crate::decide::rights::grants::local_admins;
 use crate::decide::rights::require_all_rights;
-use crate::policy::role::{Assignment, Holder};
+use crate::policy::role::{Assignment, Holder, Role};
 use crate::record::BoundAccount;
 
 pub use bindings::{BindRole, unbound_roles};
@@ -68,20 +68,29 @@ impl Request for RemoveRole {
     }
 }
 
-/// Returns a directory's user or group as the directory names it, and every name under which it has a role now.
-pub(crate) fn identify(cx: &mut Context<'_>, holder: &Holder) -> Result<(Holder, BTreeSet<Holder>), Stop> {
-    match holder {
-        Holder::Group { resolver, group, id } => groups::identify(cx, resolver, id.as_ref().unwrap_or(group)),
-        Holder::User { resolver, .. } => {
-            let (found, user) = cx.uncached(|cx| params::find_holder(cx, &holder.into()))?;
-            let policies = &cx.view.configuration().policies;
-            Ok((
-                found,
-                user.iter().flat_map(|user| renamed_users::all_names(policies, resolver, user)).collect(),
-            ))
+/// Returns a directory's user or group as the directory names it, and every name under which it has a role now. Binds
+/// `role` to the user, unless it already means an account.
+pub(crate) fn identify(
+    cx: &mut Context<'_>,
+    holder: &Holder,
+    role: Role,
+) -> Result<(Holder, BTreeSet<Holder>), Stop> {
+    let (found, user) = match holder {
+        Holder::Group { resolver, group, id } => {
+            return groups::identify(cx, resolver, id.as_ref().unwrap_or(group));
         }
-        Holder::Local(_) | Holder::Resolver(_) | Holder::ApiKey(_) => Ok((holder.clone(), BTreeSet::new())),
+        Holder::User { .. } => cx.uncached(|cx| params::find_holder(cx, &holder.into()))?,
+        Holder::Local(_) | Holder::Resolver(_) | Holder::ApiKey(_) => (holder.clone(), None),
+    };
+    let Some(user) = user else { return Ok((found, BTreeSet::new())) };
+    let assignment = Assignment { holder: found, role };
+    if assignment.binding_key().is_some_and(|key| !bindings::load(cx).roles.contains_key(&key)) {
+        bindings::set(cx, &assignment, Some(BoundAccount::DirectoryUser(user.user_id.clone())));
     }
+    Ok((
+        assignment.holder,
+        renamed_users::all_names(&cx.view.configuration().policies, holder.resolver(), &user),
+    ))
 }
 
 /// Lets a resolver's users sign in. Fails if hand-written policies would give permissions to users without a role.

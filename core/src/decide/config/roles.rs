@@ -125,11 +125,11 @@ impl Listed {
         stored.retain(|known, _| known.holder.resolver() == written.resolver());
         let mut with_role = stored.keys().filter(|known| known.role == role).map(|known| &known.holder);
         let unchanged = with_role.find(|known| **known == written || has_label(known)).cloned();
-        let holder = match identify(cx, &written) {
+        let holder = match identify(cx, &written, role) {
+            // The stored role is bound to an account that no longer has this name.
+            Ok((_, names)) if unchanged.as_ref() == Some(&written) && !names.contains(&written) => written,
             Ok((found, names)) => {
-                // A stored role keeps its name, and with it the account that it is bound to.
-                let holder =
-                    unchanged.filter(|name| *name == written || names.contains(name)).unwrap_or(found);
+                let holder = unchanged.filter(|name| names.contains(name)).unwrap_or(found);
                 self.other_names.extend(names.into_iter().filter(|name| *name != holder));
                 holder
             }

@@ -2,7 +2,7 @@
 
 use tessera_core::decide::admins::api_key::{DeclareApiKey, VerifiedApiKey};
 use tessera_core::decide::admins::local_accounts::AddAdmin;
-use tessera_core::decide::admins::roles::{ListRoles, RoleHolder, RoleParams, SetRole};
+use tessera_core::decide::admins::roles::{ListRoles, RoleHolder, RoleParams, SetRole, unbound_roles};
 use tessera_core::decide::config::ExportConfig;
 use tessera_core::decide::system::applications::{AddApplicationKey, RevokeApplicationKey};
 use tessera_core::decide::system::self_enrollment::{GetSelfEnrollment, SetSelfEnrollment};
@@ -350,6 +350,27 @@ fn a_rename_lets_no_earlier_role_come_back_or_stay() {
     apply(&mut state, &json!({ "roles": { "auditor": [{ "resolver": "staff", "login": "emma" }] } }))
         .unwrap();
     assert_eq!(roles(&mut state), ["admin owner", "emma auditor", "helpdesk helpdesk"]);
+}
+
+#[test]
+fn a_files_role_stays_with_the_user_whom_it_found() {
+    let mut state = guide_site();
+    let add_user = |state: &mut TestState, login: &str, id: &str| {
+        let resolver = state.directory.last().unwrap().resolver.clone();
+        state.add_user("staff", login, id);
+        state.directory.last_mut().unwrap().resolver = resolver;
+    };
+    add_user(&mut state, "doro", "0b0f7b52-5c5e-4a0f-9d43-0c7b3e1f6a11");
+    add_user(&mut state, "emma", "0b0f7b52-5c5e-4a0f-9d43-0c7b3e1f6a12");
+    let user = |login: &str| json!([{ "resolver": "staff", "login": login }]);
+    apply(&mut state, &json!({ "roles": { "administrator": user("doro"), "auditor": user("emma") } }))
+        .unwrap();
+    assert_eq!(unbound_roles(&Configuration::load(&state).policies), []);
+
+    for (user, login) in state.directory.iter_mut().rev().zip(["doro", "dorothy"]) {
+        std::sync::Arc::make_mut(&mut user.entry).login = login.to_owned();
+    }
+    assert_eq!(apply(&mut state, &json!({ "roles": { "administrator": user("doro") } })).unwrap().items, []);
 }
 
 #[test]

@@ -98,7 +98,7 @@ pub(crate) fn follow_exact_ids(cx: &mut Context<'_>, resolver: &str, users: &[Ar
     }
 }
 
-/// Returns the roles of directory users that still follow a name, such as those from a configuration file.
+/// Returns the roles of directory users that still follow a name, such as those that a file wrote during an outage.
 #[must_use]
 pub fn unbound_roles(policies: &PolicySet) -> Vec<Assignment> {
     let roles = policies.roles().into_iter();
