@@ -19,7 +19,8 @@ pub struct LeaversV1 {
 }
 
 /// Identifies an exact set of changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+#[display("{:x}-{digest:016x}", as_of.0)]
 pub struct PlanId {
     /// The time at which ages are measured, so that a plan does not grow while an administrator reviews it.
     pub as_of: UnixMillis,

@@ -1,6 +1,5 @@
 //! Finds what a run would change, and decides whether that needs approval.
 
-use std::fmt;
 use std::ops::ControlFlow;
 
 use sha2::{Digest as _, Sha256};
@@ -123,12 +122,6 @@ impl PlanId {
         let (as_of, digest) = text.trim().split_once('-')?;
         let number = |text| u64::from_str_radix(text, 16).ok();
         Some(Self { as_of: UnixMillis(number(as_of)?), digest: number(digest)? })
-    }
-}
-
-impl fmt::Display for PlanId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:x}-{:016x}", self.as_of.0, self.digest)
     }
 }
 
