@@ -120,19 +120,14 @@ async fn problems_with(server: &Server, admin: &Admin<'_>, kind: ResolverKind, f
 async fn everything_that_needs_a_resolver_reports_its_outage() {
     let down = [Passwd, Ldap, Sql, Scim, Entra].map(|kind| (kind, Fault::Down));
     let cases = down.into_iter().chain([Ldap, Sql, Scim, Entra].map(|kind| (kind, Fault::Slow)));
-    let start =
-        |(kind, fault)| async move { (start_node().await, FaultyServer::start(fault).await, kind, fault) };
-    let (nodes, mut checks) = (join_all(cases.map(start)).await, Vec::new());
-    for (server, faulty, kind, fault) in &nodes {
-        let directory =
-            AddDirectory { kind: *kind, parameters: parameters(*kind, faulty.tcp_port), owners: 1 };
-        let admin = directory.run(server).await;
-        checks.push(async move { problems_with(server, &admin, *kind, *fault).await });
-    }
-    let problems = join_all(checks).await.concat();
-    assert!(problems.is_empty(), "{problems}");
-    // The client has not been throttled, and the local administrator can still sign in.
-    for (server, ..) in &nodes {
+    // One at a time, because a slow machine rightly turns some of the calls of all cases away as overload.
+    for (kind, fault) in cases {
+        let (server, faulty) = (start_node().await, FaultyServer::start(fault).await);
+        let directory = AddDirectory { kind, parameters: parameters(kind, faulty.tcp_port), owners: 1 };
+        let admin = directory.run(&server).await;
+        let problems = problems_with(&server, &admin, kind, fault).await;
+        assert!(problems.is_empty(), "{problems}");
+        // The client has not been throttled, and the local administrator can still sign in.
         server.admin().await;
     }
 }
