@@ -37,6 +37,9 @@ test("the demo's page has all that its sign-in needs", async (context) => {
   await page.locator("[name=username]").fill("carla");
   await page.locator("[name=password]").fill("demo");
   await page.locator("[name=password]").press("Enter");
+  // The last digit submits the form only once the script has loaded.
+  await page.getByLabel(/^Code/).waitFor();
+  await page.waitForLoadState();
   await page.getByLabel(/^Code/).pressSequentially(code);
   assert.match(await page.getByText("Welcome,").textContent(), /Carla Rossi.*groups: staff$/);
   await page.getByRole("link", { name: "Sign out" }).click();
