@@ -4,7 +4,7 @@ pub(crate) mod bindings;
 mod groups;
 pub(crate) mod list;
 mod params;
-mod renamed_users;
+pub(crate) mod renamed_users;
 pub(crate) mod store;
 
 use super::set_audit_user;

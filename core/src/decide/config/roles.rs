@@ -1,15 +1,18 @@
 //! The `[roles]` table of a file, which stands for the policies that `tessera admin role set` writes.
 //!
 //! Unlike that command, a file needs no local account to exist, because accounts are not in it, and it never binds a stored
-//! role to another account.
+//! role to another account. An export names the account of a directory's user, because a new cluster has no bindings and the
+//! login may be someone else's by now.
 
 use serde_json::{Value, json};
 
 use super::item::{Item, ItemId, Kind, Targets};
-use crate::decide::admins::roles::{RoleHolder, RoleParams, add_to_admin_realm, identify, store};
+use crate::decide::admins::roles::{
+    RoleHolder, RoleParams, add_to_admin_realm, bindings, identify, renamed_users, store,
+};
 use crate::decide::prelude::*;
 use crate::policy::role::{Assignment, Holder, Role};
-use crate::record::GroupV1;
+use crate::record::{BoundAccount, GroupV1};
 use crate::resolver::resolver_name::LOCAL_ADMIN_RESOLVER;
 
 /// One holder of a role.
@@ -20,10 +23,15 @@ pub(super) struct Entry {
 
 impl Entry {
     /// A group without an `id` still has to be looked up.
-    fn read(&self, configuration: &Configuration) -> Result<(Assignment, Vec<RealmName>), Refusal> {
-        self.fields.allow_only(&["login", "resolver", "group", "id", "key_name", "realms"])?;
-        let [username, resolver, group, id, api_key, realms] =
-            ["login", "resolver", "group", "id", "key_name", "realms"].map(|field| self.fields.given(field));
+    fn read(
+        &self,
+        configuration: &Configuration,
+    ) -> Result<(Assignment, Vec<RealmName>, Option<BoundAccount>), Refusal> {
+        const FIELDS: [&str; 6] = ["login", "resolver", "group", "id", "key_name", "realms"];
+        let mut fields = self.fields.clone();
+        let account = if fields.has("login") { take_account(&mut fields)? } else { None };
+        fields.allow_only(&FIELDS)?;
+        let [username, resolver, group, id, api_key, realms] = FIELDS.map(|field| fields.given(field));
         let role = RoleParams { name: Some(self.role.clone()), realms: realms.map(|list| vec![list]) };
         let (role, realms) = role.parse(configuration)?;
         let holder = match (Holder::try_from(&RoleHolder { username, group, resolver, api_key })?, id) {
@@ -36,8 +44,25 @@ impl Entry {
             (_, Some(_)) => None,
         };
         let holder = holder.ok_or_else(|| Refusal::invalid("id", "expected the ID of a group"))?;
-        Ok((Assignment { holder, role }, realms))
+        Ok((Assignment { holder, role }, realms, account))
     }
+}
+
+/// Adds the account that a role of a directory's user means to its entry or policy.
+pub(super) fn with_account(item: Item, holder: &Holder, account: Option<&BoundAccount>) -> Item {
+    match account.filter(|_| matches!(holder, Holder::User { .. })) {
+        Some(BoundAccount::DirectoryUser(id)) => item.with("id", id.as_str()),
+        Some(BoundAccount::Removed) => item.with("ended", true),
+        None => item,
+    }
+}
+
+/// The inverse of [`with_account`].
+pub(super) fn take_account(item: &mut Item) -> Result<Option<BoundAccount>, Refusal> {
+    let user = item.given("id").map(|id| BoundAccount::DirectoryUser(id.as_str().into()));
+    let account = item.flag("ended")?.then_some(BoundAccount::Removed).or(user);
+    item.0.retain(|field, _| field != "id" && field != "ended");
+    Ok(account)
 }
 
 pub(super) fn parse(table: Value) -> Result<Vec<Entry>, Refusal> {
@@ -68,7 +93,7 @@ pub(super) fn parse(table: Value) -> Result<Vec<Entry>, Refusal> {
 pub(super) fn take(configuration: &Configuration, items: &mut BTreeMap<ItemId, Item>) -> Option<Value> {
     let mut table: BTreeMap<&str, Vec<Value>> = BTreeMap::new();
     let mut directories = BTreeSet::from([LOCAL_ADMIN_RESOLVER]);
-    for assignment @ Assignment { holder, role } in configuration.policies.roles().into_keys() {
+    for (assignment @ Assignment { holder, role }, account) in configuration.policies.roles() {
         let stored: BTreeMap<_, _> = (configuration.policies.for_holder(holder))
             .map(|policy| (policy.name.clone(), (*policy.record).clone()))
             .collect();
@@ -82,8 +107,8 @@ pub(super) fn take(configuration: &Configuration, items: &mut BTreeMap<ItemId, I
         if let Holder::Group { group, id: Some(id), .. } = holder {
             fields = fields.with("group", group.as_str()).with("id", id.as_str());
         }
-        let entry = Entry { role: role.name().to_owned(), fields };
-        if entry.read(configuration).is_ok_and(|(read, realms)| {
+        let entry = Entry { role: role.name().to_owned(), fields: with_account(fields, holder, account) };
+        if entry.read(configuration).is_ok_and(|(read, realms, _)| {
             read == *assignment && BTreeMap::from_iter(read.policies(&realms)) == stored
         }) {
             for name in stored.keys() {
@@ -118,14 +143,22 @@ impl Listed {
     /// Looks the holder up like the command. If that fails, only a role that cannot add to another is written unchecked:
     /// one that is stored already, or one of a directory's first, so that a new cluster can be set up during an outage.
     fn add(&mut self, cx: &mut Context<'_>, entry: &Entry, before: &Configuration) -> Result<(), Stop> {
-        let (Assignment { holder: written, role }, realms) = entry.read(&cx.view.configuration())?;
+        let (assignment, realms, account) = entry.read(&cx.view.configuration())?;
+        if let Some(account) = &account {
+            bindings::declare(cx, &assignment, account.clone())?;
+        }
+        let Assignment { holder: written, role } = assignment;
         let lacks_id = matches!(written, Holder::Group { id: None, .. });
         let has_label = |known: &Holder| matches!(known, Holder::Group { group, .. } if lacks_id && group.eq_ignore_ascii_case(written.name()));
         let mut stored = before.policies.roles();
         stored.retain(|known, _| known.holder.resolver() == written.resolver());
         let mut with_role = stored.keys().filter(|known| known.role == role).map(|known| &known.holder);
         let unchanged = with_role.find(|known| **known == written || has_label(known)).cloned();
-        let holder = match identify(cx, &written, role) {
+        let identified = match &account {
+            Some(account) => renamed_users::identify(cx, &written, account, &mut self.warnings),
+            None => identify(cx, &written, role),
+        };
+        let holder = match identified {
             // The stored role is bound to an account that no longer has this name.
             Ok((_, names)) if unchanged.as_ref() == Some(&written) && !names.contains(&written) => written,
             Ok((found, names)) => {

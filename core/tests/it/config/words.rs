@@ -133,6 +133,7 @@ fn the_guides_site_is_exported_as_it_was_written() {
     expected["applications"]["ssh"].as_object_mut().unwrap().remove("secret");
     expected["applications"]["vpn"]["groups"] = json!([{ "id": "vpn", "name": "vpn", "resolver": "staff" }]);
     expected["roles"]["helpdesk"][0]["id"] = json!("helpdesk");
+    expected["roles"]["auditor"][0]["id"] = json!("u2");
     expected["email_providers"]["mail"]["default"] = json!(true);
     assert_eq!(with_secrets(&short(&mut state)), expected);
 }
@@ -371,6 +372,48 @@ fn a_files_role_stays_with_the_user_whom_it_found() {
         std::sync::Arc::make_mut(&mut user.entry).login = login.to_owned();
     }
     assert_eq!(apply(&mut state, &json!({ "roles": { "administrator": user("doro") } })).unwrap().items, []);
+}
+
+#[test]
+fn an_export_gives_a_namesake_on_a_new_cluster_nothing() {
+    const ID: &str = "0b0f7b52-5c5e-4a0f-9d43-0c7b3e1f6a11";
+    let site_with = |users: &[(&str, &str)]| {
+        let mut state = new_site();
+        let resolver = state.directory.pop().unwrap().resolver;
+        for (login, id) in users {
+            state.add_user("staff", login, id);
+            state.directory.last_mut().unwrap().resolver = resolver.clone();
+            state.directory.last_mut().unwrap().set_groups(&["vpn", "admins", "helpdesk"]);
+        }
+        state
+    };
+    let account = |state: &TestState| {
+        let bindings =
+            state.record(&tessera_core::record::Key::RoleBindings).map(|record| format!("{record:?}"));
+        assert_eq!(unbound_roles(&Configuration::load(state).policies), []);
+        bindings.unwrap()
+    };
+    let mut old = site_with(&[("audra", ID)]);
+    apply(&mut old, &examples(GUIDE)[0]).unwrap();
+    for file in [short(&mut old), export(&mut old)].map(|file| with_secrets(&file)) {
+        // She has been renamed, or has left.
+        for users in [&[("audra", "namesake"), ("audrey", ID)][..], &[("audra", "namesake")]] {
+            let mut new = site_with(users);
+            apply(&mut new, &file).unwrap();
+            assert!(account(&new).contains(ID) && !account(&new).contains("namesake"), "{}", account(&new));
+            assert_export_changes_nothing(&mut new);
+        }
+        let mut taken = site_with(&[("audra", "namesake"), ("audrey", ID)]);
+        apply(&mut taken, &examples(GUIDE)[0]).unwrap();
+        assert_rejected(&mut taken, request(&file), "another account");
+    }
+
+    let mut file = with_secrets(&short(&mut old));
+    file["roles"]["auditor"] = json!([{ "resolver": "staff", "login": "audra", "ended": true }]);
+    let mut new = site_with(&[("audra", "namesake")]);
+    apply(&mut new, &file).unwrap();
+    assert!(account(&new).contains("Removed"));
+    assert_eq!(short(&mut new)["roles"], file["roles"]);
 }
 
 #[test]

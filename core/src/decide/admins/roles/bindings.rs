@@ -1,11 +1,12 @@
 //! Binds roles to accounts, so that a role does not pass to the next holder of a name.
 //!
-//! Bindings are in neither exports nor the configuration history. A role that a file or a rollback brings back therefore
-//! still means the account that it was assigned to. Only assigning the role again changes that.
+//! Bindings outlive their roles, and a file can only add one. A role that a file or a rollback brings back therefore still
+//! means the account that it was assigned to. Only assigning the role again changes that.
 
 use super::params::find_resolver;
 use crate::decide::directory::{LoginMatch, UserLookup, match_login, search_users};
 use crate::decide::prelude::*;
+use crate::decide::rights::require_all_rights;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::record::{BoundAccount, NamedRoleV1, RoleBindingV1, RoleBindingsV1};
@@ -45,6 +46,23 @@ pub(super) fn set(cx: &mut Context<'_>, assignment: &Assignment, account: Option
         roles.remove(&key);
         roles.extend(account.map(|account| (key, RoleBindingV1 { account, at })));
     });
+}
+
+/// Binds a role to the account that a file names, unless the role has ended here.
+pub(crate) fn declare(cx: &mut Context<'_>, role: &Assignment, account: BoundAccount) -> Result<(), Stop> {
+    let Assignment { holder: holder @ Holder::User { .. }, .. } = role else {
+        return Err(Refusal::invalid("id", "only a role of a directory's user or group has one").into());
+    };
+    match role.binding_key().and_then(|key| load(cx).roles.get(&key).map(|stored| stored.account.clone())) {
+        Some(stored) if stored == account || stored == BoundAccount::Removed => Ok(()),
+        Some(_) => {
+            let problem = format!(
+                "the role of {holder} was assigned to another account; use 'tessera admin role set', and export again"
+            );
+            Err(Refusal::Conflict(problem.into()).into())
+        }
+        None => require_all_rights(cx, "assign roles").map(|()| set(cx, role, Some(account))),
+    }
 }
 
 /// Ends all present and former roles of the local administrators and API keys that a decision deletes.

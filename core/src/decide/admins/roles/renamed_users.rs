@@ -30,6 +30,27 @@ pub(super) fn all_names(policies: &PolicySet, resolver: &str, user: &UserEntry) 
     own.chain(listed_names(policies, resolver, user)).collect()
 }
 
+/// Like [`super::identify`], for a user whom a file names by account. The login is then only the role's label.
+pub(crate) fn identify(
+    cx: &mut Context<'_>,
+    holder: &Holder,
+    account: &BoundAccount,
+    warnings: &mut Vec<String>,
+) -> Result<(Holder, BTreeSet<Holder>), Stop> {
+    let BoundAccount::DirectoryUser(id) = account else { return Ok((holder.clone(), BTreeSet::new())) };
+    let configuration = cx.view.configuration();
+    let owner = Owner { resolver: find_resolver(&configuration, holder.resolver())?, user_id: id.clone() };
+    let user = cx.uncached(|cx| user_by_id(cx, &owner))?.answered_by(holder.resolver())?;
+    let Some(user) = user.filter(|user| holder.is_user(id, user)) else {
+        let holder = format!("{holder} with the ID {id}");
+        return Err(Refusal::NotFound(text!(error_holder_not_found, holder)).into());
+    };
+    if !holder.has_login_of(&user) {
+        warnings.push(format!("roles: the ID of {holder} belongs to {}, who has the role", user.login));
+    }
+    Ok((holder.clone(), all_names(&configuration.policies, holder.resolver(), &user)))
+}
+
 /// Returns the names under which a holder's roles are listed. A listed name is not looked up, so that its role can be
 /// removed during an outage and after the user has left.
 pub(super) fn names_of(cx: &mut Context<'_>, holder: &Holder) -> Result<BTreeSet<Holder>, Stop> {
