@@ -61,6 +61,8 @@ pub struct Params {
     garbled: bool,
     /// The names of which a later value was dropped.
     repeated: BTreeSet<String>,
+    /// The names that a JSON body set to null or to a list with an empty element, as an unset variable would.
+    blank: Vec<String>,
     /// The number of leading entries that came from the URL.
     query_len: usize,
     /// The endpoint's description, used to catch undocumented parameters.
@@ -361,6 +363,16 @@ mod tests {
         assert_eq!(params.flag("c"), Ok(Some(true)));
         assert!(params.flag("d").is_err());
         assert!(!params.is_set("d"));
+    }
+
+    #[test]
+    fn only_an_empty_list_empties_a_list() {
+        let known = &tessera_proto::SetApplication::description().params;
+        for (groups, is_taken) in [("[]", true), (r#"["a"]"#, true), ("null", false), (r#"[" "]"#, false)] {
+            let body = format!(r#"{{"name": "a", "realm": null, "groups": {groups}}}"#);
+            let params = decode(None, BodyKind::Json, body.as_bytes()).unwrap();
+            assert_eq!(params.refuse_dropped(known).is_ok(), is_taken, "{groups}");
+        }
     }
 
     #[test]

@@ -100,7 +100,7 @@ impl RouteTable {
         F: Future<Output = Result<Reply, Failure>> + Send + 'static,
     {
         let handler: Handler = Box::new(move |mut call| {
-            match call.params.refuse_slips(&O::description().params).and_then(|()| call.params.parse()) {
+            match call.params.refuse_dropped(&O::description().params).and_then(|()| call.params.parse()) {
                 Ok(operation) => Box::pin(handler(call, operation)),
                 Err(refusal) => Box::pin(std::future::ready(Err(refusal.into()))),
             }

@@ -298,14 +298,12 @@ async fn no_part_of_a_list_is_lost() {
     admin.post("/system/setSink", &format!("{sink}&types[]=login.*&types[]=token.*")).await.value();
     assert_eq!(admin.get("/system/getSinks").await.value()[0]["types"], json!(["login.*", "token.*"]));
     for (path, form, advice) in [
-        ("/system/setSink", format!("{sink}&type=login.*"), "use 'types'"),
+        ("/system/setSink", format!("{sink}&type=login.*"), "unknown parameter"),
         ("/system/setSink", format!("{sink}&types=login.*&types=token.*"), "use 'types[]'"),
         ("/system/setSink", format!("{sink}&types=login.*&types[]=token.*"), "use 'types[]'"),
-        ("/admins/roles/set", "username=admin&role=owner&realm.0=a".to_owned(), "use 'realms[]'"),
-        ("/admins/roles/set", "username=admin&role=owner&realms[0]=a".to_owned(), "use 'realms[]'"),
-        ("/admins/roles/set", "username=admin&role=owner&Realms=a".to_owned(), "use 'realms'"),
-        ("/admins/roles/set", "username=admin&role=owner&relams=a".to_owned(), "use 'realms'"),
-        ("/admins/roles/set", "username=admin&role=owner&realm=a".to_owned(), "use 'realms'"),
+        ("/admins/roles/set", "username=admin&role=owner&realms[0]=a".to_owned(), "unknown parameter"),
+        ("/admins/roles/set", "username=admin&role=owner&Realms=a".to_owned(), "unknown parameter"),
+        ("/admins/roles/set", "username=admin&role=owner&only_in=a".to_owned(), "unknown parameter"),
         ("/system/setApplication", "name=a&type=api&methods=totp&methods=push".to_owned(), "use 'methods[]'"),
     ] {
         let reply = admin.post(path, &form).await.text();

@@ -173,8 +173,13 @@ impl Params {
         for (name, value) in object {
             if let serde_json::Value::Array(elements) = value {
                 let elements: Vec<String> = elements.into_iter().map(json_text).collect();
-                self.insert(name.strip_suffix("[]").unwrap_or(&name), Value::List(elements))?;
-            } else if !value.is_null() {
+                let name = name.strip_suffix("[]").unwrap_or(&name);
+                self.blank
+                    .extend(elements.iter().any(|text| text.trim().is_empty()).then(|| name.to_owned()));
+                self.insert(name, Value::List(elements))?;
+            } else if value.is_null() {
+                self.blank.push(name);
+            } else {
                 self.insert(&name, Value::Text(json_text(value)))?;
             }
         }

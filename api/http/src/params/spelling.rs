@@ -1,4 +1,5 @@
-//! Notices misspelled parameters. Other unknown ones are ignored, because LinOTP's clients send many.
+//! Notices parameters that would be lost. LinOTP's endpoints only warn of misspelled ones, because its clients send many
+//! that are unknown.
 
 use tessera_core::decision::Refusal;
 use tessera_proto::{Param, ParamType};
@@ -10,28 +11,27 @@ const WARNINGS_MAX: usize = 5;
 const NAME_BYTES: std::ops::RangeInclusive<usize> = 3..=40;
 
 impl Params {
-    /// Refuses what an operation would silently drop: a value that follows another of its name, and a parameter that is
-    /// one slip away from a known one. Without `realms` or `groups`, for example, a change covers everyone.
-    pub(crate) fn refuse_slips(&self, known: &[Param]) -> Result<(), Refusal> {
+    /// Refuses what an operation would silently drop. Without `realms` or `groups`, for example, a change covers everyone.
+    pub(crate) fn refuse_dropped(&self, known: &[Param]) -> Result<(), Refusal> {
+        let kind_of = |name: &str| known.iter().find(|param| param.name == name).map(|param| param.kind);
         for (name, _) in self.iter() {
-            // Some libraries number the elements of a list, as in `realms[0]` or `realms.0`.
-            let stem = name.split(['[', '.']).next().unwrap_or(name);
-            let is_meant = |param: &&Param| distance(stem, param.name).is_some_and(|slips| slips <= 1);
-            let brackets = if stem == name { "" } else { "[]" };
-            let problem = match known.iter().find(|param| param.name == name) {
-                Some(param) => (matches!(param.kind, ParamType::List | ParamType::Text)
-                    && self.repeated.contains(name))
-                .then(|| format!("was sent twice; use '{name}[]' for a list")),
-                None => known
-                    .iter()
-                    .find(is_meant)
-                    .map(|param| format!("unknown parameter; use '{}{brackets}'", param.name)),
+            let problem = match kind_of(name) {
+                None if known.is_empty() => "this endpoint has no parameters".to_owned(),
+                None => {
+                    let names: Vec<&str> = known.iter().map(|param| param.name).collect();
+                    format!("unknown parameter; expected {}", names.join(", "))
+                }
+                Some(ParamType::List | ParamType::Text) if self.repeated.contains(name) => {
+                    format!("was sent twice; use '{name}[]' for a list")
+                }
+                Some(_) => continue,
             };
-            if let Some(problem) = problem {
-                return Err(invalid_param(name, problem));
-            }
+            return Err(invalid_param(&format!("{name:.64}"), problem));
         }
-        Ok(())
+        match self.blank.iter().find(|name| kind_of(name) == Some(ParamType::List)) {
+            Some(name) => Err(invalid_param(name, "is null or has an empty element; send [] for none")),
+            None => Ok(()),
+        }
     }
 
     /// Returns a warning for each unknown parameter that resembles one that was not sent.
