@@ -94,8 +94,7 @@ fn check_stored(cx: &mut Context<'_>) -> Vec<Finding> {
     let mut findings = settings::check(&configuration.settings);
     findings.extend(policies::risky_actions(&configuration));
     findings.extend(administrators::check_exemptions(cx));
-    findings.extend(applications::unsigned_radius_clients(&configuration));
-    findings.extend(applications::self_enrolled_passkeys(&configuration));
+    findings.extend(applications::check_stored(&configuration));
     findings.extend(resolvers::unstable_user_ids(&configuration));
     findings.extend(providers::check_settings(&configuration, cx.facts.keyring));
     findings

@@ -50,6 +50,11 @@ pub(super) fn check(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     Ok(findings)
 }
 
+/// The checks that ask no directory.
+pub(super) fn check_stored(configuration: &Configuration) -> impl Iterator<Item = Finding> {
+    unsigned_radius_clients(configuration).chain(self_enrolled_passkeys(configuration))
+}
+
 pub(super) fn no_connection(application: &str) -> Finding {
     let message = text!(doctor_no_one_can_log, application);
     let fix = text!(doctor_give_key_or_radius);
@@ -131,7 +136,7 @@ pub(super) fn autoenrollment(application: &str, policy: &str) -> Finding {
         .about(AffectedObject::Application, &[application])
 }
 
-pub(super) fn self_enrolled_passkeys(configuration: &Configuration) -> impl Iterator<Item = Finding> {
+fn self_enrolled_passkeys(configuration: &Configuration) -> impl Iterator<Item = Finding> {
     let is_allowed = configuration
         .policies
         .active()
@@ -150,7 +155,7 @@ pub(super) fn phishable_first_passkey(application: &str) -> Finding {
 }
 
 /// TLS clients are exempt, since TLS authenticates packets.
-pub(super) fn unsigned_radius_clients(configuration: &Configuration) -> impl Iterator<Item = Finding> {
+fn unsigned_radius_clients(configuration: &Configuration) -> impl Iterator<Item = Finding> {
     let clients = configuration.radius_clients.iter();
     clients
         .filter(|client| client.record.allows_unsigned && client.certificate().is_none())
