@@ -63,6 +63,8 @@ pub struct Params {
     repeated: BTreeSet<String>,
     /// The names that a JSON body set to null or to a list with an empty element, as an unset variable would.
     blank: Vec<String>,
+    /// Whether a JSON body has replaced a query string.
+    has_ignored_query: bool,
     /// The number of leading entries that came from the URL.
     query_len: usize,
     /// The endpoint's description, used to catch undocumented parameters.
@@ -366,13 +368,15 @@ mod tests {
     }
 
     #[test]
-    fn only_an_empty_list_empties_a_list() {
+    fn json_loses_no_restriction() {
         let known = &tessera_proto::SetApplication::description().params;
         for (groups, is_taken) in [("[]", true), (r#"["a"]"#, true), ("null", false), (r#"[" "]"#, false)] {
             let body = format!(r#"{{"name": "a", "realm": null, "groups": {groups}}}"#);
             let params = decode(None, BodyKind::Json, body.as_bytes()).unwrap();
             assert_eq!(params.refuse_dropped(known).is_ok(), is_taken, "{groups}");
         }
+        let both = decode(Some("dry_run=true"), BodyKind::Json, br#"{"name": "a"}"#).unwrap();
+        assert!(both.refuse_dropped(known).is_err());
     }
 
     #[test]

@@ -69,7 +69,9 @@ fn boundary(attributes: &str) -> Option<String> {
 /// If the body does not match its type, or there are too many parameters.
 pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params, DecodeError> {
     let mut params = Params::default();
-    if !matches!(kind, BodyKind::Json) {
+    if matches!(kind, BodyKind::Json) {
+        params.has_ignored_query = query.is_some_and(|query| !query.is_empty());
+    } else {
         params.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
     }
     params.query_len = params.entries.len();

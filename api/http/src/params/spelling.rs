@@ -13,6 +13,9 @@ const NAME_BYTES: std::ops::RangeInclusive<usize> = 3..=40;
 impl Params {
     /// Refuses what an operation would silently drop. Without `realms` or `groups`, for example, a change covers everyone.
     pub(crate) fn refuse_dropped(&self, known: &[Param]) -> Result<(), Refusal> {
+        if self.has_ignored_query {
+            return Err(invalid_param("request", "has both a query string and a JSON body; send one"));
+        }
         let kind_of = |name: &str| known.iter().find(|param| param.name == name).map(|param| param.kind);
         for (name, _) in self.iter() {
             let problem = match kind_of(name) {
