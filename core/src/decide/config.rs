@@ -7,6 +7,7 @@
 //! To add a kind of configuration record, start in `config/item.rs`, then extend `describe.rs`, `masking.rs` and
 //! `write.rs` next to it.
 
+mod account;
 mod application;
 mod describe;
 mod diff;

@@ -1643,6 +1643,7 @@ error_application_name_no_radius = Die Anwendung { $name } hat keinen RADIUS-Cli
 error_test_cannot_tell_because = Dieser Test kann das nicht klären, weil ein anderer Server den Code prüft; melden Sie sich stattdessen im Browser bei der Anwendung an
 error_must_ip_address_or = muss eine IP-Adresse oder ein IPv6-/64-Netz sein
 error_policy_name_error = Richtlinie { $name }: { $error }
+error_policy_file_lacks_account = Die Richtlinie { $name } ist die Rolle von { $holder }, und eine Richtliniendatei nennt das Konto dazu nicht. Entfernen Sie sie, und übertragen Sie Rollen mit `tessera config export`
 error_policy_name_problem = Richtlinie { $name }: { $problem }
 error_policy_name_administrators_might = Richtlinie { $name }: Administratoren könnten sich aussperren: { $reason }; mit enforce=true wird die Änderung trotzdem angewendet
 error_policy_name_must_not = Der Name der Richtlinie darf nicht leer sein

@@ -1651,6 +1651,7 @@ error_application_name_no_radius = application { $name } has no RADIUS client
 error_test_cannot_tell_because = this test cannot tell, because another server checks the user's code; sign in to the application with a browser instead
 error_must_ip_address_or = must be an IP address or an IPv6 /64
 error_policy_name_error = policy { $name }: { $error }
+error_policy_file_lacks_account = policy { $name } is the role of { $holder }, and a policy file does not say which account that was; remove it, and move roles with `tessera config export`
 error_policy_name_problem = policy { $name }: { $problem }
 error_policy_name_administrators_might = policy { $name }: administrators might lock themselves out: { $reason }; send enforce=true to apply the change anyway
 error_policy_name_must_not = the policy name must not be empty

@@ -5,8 +5,8 @@ use serde::de::IgnoredAny;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use super::application;
 use super::item::{Item, ItemChange, ItemId, Kind};
+use super::{account, application};
 use crate::configuration::application::Application;
 use crate::configuration::radius_client::RadiusClientEntry;
 use crate::decide::prelude::*;
@@ -30,7 +30,8 @@ pub(super) const USER_DIGEST: &str = "users";
 
 /// Returns an item, taking pending writes into account.
 pub(super) fn current(cx: &mut Context<'_>, id: &ItemId) -> Option<Item> {
-    describe(cx.facts.keyring, id, cx.view.get(&id.key()).as_ref())
+    let item = describe(cx.facts.keyring, id, cx.view.get(&id.key()).as_ref())?;
+    Some(account::complete(id, item, || cx.view.get(&key::RoleBindings)))
 }
 
 /// Returns every item that the decision has written, even if its content is the same.
@@ -39,6 +40,8 @@ pub(super) fn pending_writes(cx: &mut Context<'_>) -> Vec<ItemChange> {
     ids.sort();
     let change = |id: ItemId| {
         let before = describe(cx.facts.keyring, &id, cx.view.committed(&id.key()).as_ref());
+        let before =
+            before.map(|item| account::complete(&id, item, || cx.view.committed(&key::RoleBindings)));
         ItemChange { before, after: current(cx, &id), id }
     };
     ids.into_iter().map(change).collect()

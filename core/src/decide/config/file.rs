@@ -10,13 +10,12 @@ use super::item::{Item, ItemId, Kind};
 use super::masking::masked;
 use super::prune::add_removals;
 use super::transaction::{Plan, name_item};
-use super::{roles, words};
-use crate::decide::admins::roles::bindings;
+use super::{account, words};
 use crate::decide::admins::roles::store::keep_existing_permissions;
 use crate::decide::cluster::bootstrap::LINOTP_ENTRIES;
 use crate::decide::prelude::*;
 use crate::decision::facts::is_api_key;
-use crate::policy::role::{Assignment, Holder};
+use crate::policy::role::Holder;
 use crate::settings;
 use crate::settings::retired::is_retired;
 
@@ -27,17 +26,7 @@ impl Request for ExportConfig {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Value, Stop> {
         cx.audit.success = true;
-        let configuration = cx.view.configuration();
-        let items = all_items(cx).into_iter().map(|(id, item)| {
-            let mut item = exported(&id, &item);
-            if id.kind == Kind::Policy
-                && let Some(policy) = configuration.policies.get(&id.name.as_str().into())
-                && let Some(role) = &policy.role
-            {
-                item = roles::with_account(item, &role.holder, policy.account.as_ref());
-            }
-            (id, item)
-        });
+        let items = all_items(cx).into_iter().map(|(id, item)| (id.clone(), exported(&id, &item)));
         if !self.short {
             return Ok(document::render(items.collect()).into());
         }
@@ -47,7 +36,7 @@ impl Request for ExportConfig {
             !is_initial && !id.has_default(item)
         });
         let items = changed.map(|(id, item)| (id.clone(), words::shorten(&id, item))).collect();
-        Ok(document::render_short(&configuration, items))
+        Ok(document::render_short(&cx.view.configuration(), items))
     }
 }
 
@@ -92,7 +81,7 @@ impl Request for ApplyConfig {
         for (id, item) in targets {
             match item {
                 Some(item) => {
-                    self.add(cx, &mut plan, &id, item).map_err(|stop| name_item(&id, stop))?;
+                    self.add(cx, &mut plan, &id, item).map_err(|refusal| name_item(&id, refusal.into()))?;
                 }
                 None => drop(plan.targets.insert(id, None)),
             }
@@ -117,26 +106,20 @@ impl Request for ApplyConfig {
 }
 
 impl ApplyConfig {
-    fn add(&self, cx: &mut Context<'_>, plan: &mut Plan, id: &ItemId, mut item: Item) -> Result<(), Stop> {
+    fn add(&self, cx: &mut Context<'_>, plan: &mut Plan, id: &ItemId, mut item: Item) -> Result<(), Refusal> {
         if id.kind == Kind::Setting && is_retired(&id.name) {
             // Earlier releases exported what now always applies. Pruning with their files would undo the upgrade.
             return if item.text("value") == "True" && !self.prune {
                 Ok(())
             } else {
-                Err(Refusal::Invalid("this setting no longer exists; delete it from the file".into()).into())
+                Err(Refusal::Invalid("this setting no longer exists; delete it from the file".into()))
             };
         }
         if id.kind == Kind::Application && item.has("secret") {
             plan.keys.push((id.clone(), SecretText::new(item.text("secret"))));
             item.0.remove("secret");
         }
-        if id.kind == Kind::Policy
-            && let Some(scope) = Scope::named(&item.text("scope"))
-            && let Some(role) = Assignment::from_policy(&id.name.as_str().into(), scope, &item.text("user"))
-            && let Some(account) = roles::take_account(&mut item)?
-        {
-            bindings::declare(cx, &role, account)?;
-        }
+        let item = account::complete(id, item, || cx.view.get(&key::RoleBindings));
         // The short form forgets spellings, such as the spaces in a mapping, which must not count as changes.
         let stored = current(cx, id).map(|stored| exported(id, &stored));
         let unchanged = stored.filter(|stored| words::shorten(id, stored.clone()) == item);

@@ -1,11 +1,11 @@
 //! The `[roles]` table of a file, which stands for the policies that `tessera admin role set` writes.
 //!
 //! Unlike that command, a file needs no local account to exist, because accounts are not in it, and it never binds a stored
-//! role to another account. An export names the account of a directory's user, because a new cluster has no bindings and the
-//! login may be someone else's by now.
+//! role to another account.
 
 use serde_json::{Value, json};
 
+use super::account;
 use super::item::{Item, ItemId, Kind, Targets};
 use crate::decide::admins::roles::{
     RoleHolder, RoleParams, add_to_admin_realm, bindings, identify, renamed_users, store,
@@ -29,7 +29,8 @@ impl Entry {
     ) -> Result<(Assignment, Vec<RealmName>, Option<BoundAccount>), Refusal> {
         const FIELDS: [&str; 6] = ["login", "resolver", "group", "id", "key_name", "realms"];
         let mut fields = self.fields.clone();
-        let account = if fields.has("login") { take_account(&mut fields)? } else { None };
+        let account =
+            if fields.has("login") && fields.has("resolver") { account::take(&mut fields)? } else { None };
         fields.allow_only(&FIELDS)?;
         let [username, resolver, group, id, api_key, realms] = FIELDS.map(|field| fields.given(field));
         let role = RoleParams { name: Some(self.role.clone()), realms: realms.map(|list| vec![list]) };
@@ -46,23 +47,6 @@ impl Entry {
         let holder = holder.ok_or_else(|| Refusal::invalid("id", "expected the ID of a group"))?;
         Ok((Assignment { holder, role }, realms, account))
     }
-}
-
-/// Adds the account that a role of a directory's user means to its entry or policy.
-pub(super) fn with_account(item: Item, holder: &Holder, account: Option<&BoundAccount>) -> Item {
-    match account.filter(|_| matches!(holder, Holder::User { .. })) {
-        Some(BoundAccount::DirectoryUser(id)) => item.with("id", id.as_str()),
-        Some(BoundAccount::Removed) => item.with("ended", true),
-        None => item,
-    }
-}
-
-/// The inverse of [`with_account`].
-pub(super) fn take_account(item: &mut Item) -> Result<Option<BoundAccount>, Refusal> {
-    let user = item.given("id").map(|id| BoundAccount::DirectoryUser(id.as_str().into()));
-    let account = item.flag("ended")?.then_some(BoundAccount::Removed).or(user);
-    item.0.retain(|field, _| field != "id" && field != "ended");
-    Ok(account)
 }
 
 pub(super) fn parse(table: Value) -> Result<Vec<Entry>, Refusal> {
@@ -107,7 +91,10 @@ pub(super) fn take(configuration: &Configuration, items: &mut BTreeMap<ItemId, I
         if let Holder::Group { group, id: Some(id), .. } = holder {
             fields = fields.with("group", group.as_str()).with("id", id.as_str());
         }
-        let entry = Entry { role: role.name().to_owned(), fields: with_account(fields, holder, account) };
+        let entry = Entry {
+            role: role.name().to_owned(),
+            fields: account::add(fields, account.filter(|_| holder.directory().is_some())),
+        };
         if entry.read(configuration).is_ok_and(|(read, realms, _)| {
             read == *assignment && BTreeMap::from_iter(read.policies(&realms)) == stored
         }) {
@@ -143,19 +130,20 @@ impl Listed {
     /// Looks the holder up like the command. If that fails, only a role that cannot add to another is written unchecked:
     /// one that is stored already, or one of a directory's first, so that a new cluster can be set up during an outage.
     fn add(&mut self, cx: &mut Context<'_>, entry: &Entry, before: &Configuration) -> Result<(), Stop> {
-        let (assignment, realms, account) = entry.read(&cx.view.configuration())?;
-        if let Some(account) = &account {
-            bindings::declare(cx, &assignment, account.clone())?;
-        }
-        let Assignment { holder: written, role } = assignment;
+        let (Assignment { holder: written, role }, realms, account) = entry.read(&cx.view.configuration())?;
+        let is_other =
+            |bound: Option<&BoundAccount>| account.as_ref().zip(bound).is_some_and(|(a, b)| a != b);
         let lacks_id = matches!(written, Holder::Group { id: None, .. });
         let has_label = |known: &Holder| matches!(known, Holder::Group { group, .. } if lacks_id && group.eq_ignore_ascii_case(written.name()));
         let mut stored = before.policies.roles();
         stored.retain(|known, _| known.holder.resolver() == written.resolver());
-        let mut with_role = stored.keys().filter(|known| known.role == role).map(|known| &known.holder);
+        let mut with_role = stored
+            .iter()
+            .filter(|(known, bound)| known.role == role && !is_other(**bound))
+            .map(|(known, _)| &known.holder);
         let unchanged = with_role.find(|known| **known == written || has_label(known)).cloned();
         let identified = match &account {
-            Some(account) => renamed_users::identify(cx, &written, account, &mut self.warnings),
+            Some(account) => renamed_users::identify(cx, &written, account),
             None => identify(cx, &written, role),
         };
         let holder = match identified {
@@ -163,6 +151,10 @@ impl Listed {
             Ok((_, names)) if unchanged.as_ref() == Some(&written) && !names.contains(&written) => written,
             Ok((found, names)) => {
                 let holder = unchanged.filter(|name| names.contains(name)).unwrap_or(found);
+                if account.is_some() && holder != written {
+                    self.warnings
+                        .push(format!("roles: the ID of {written} belongs to {holder}, who gets the role"));
+                }
                 self.other_names.extend(names.into_iter().filter(|name| *name != holder));
                 holder
             }
@@ -172,6 +164,15 @@ impl Listed {
             }
             Err(stop) => return Err(stop),
         };
+        if stored.iter().any(|(known, bound)| known.holder == holder && is_other(*bound)) {
+            return Err(Refusal::Conflict(
+                format!("{holder} has a role as another account; export again").into(),
+            )
+            .into());
+        }
+        if let Some(account) = account {
+            bindings::declare(cx, &Assignment { holder: holder.clone(), role }, account)?;
+        }
         let is_repeated = self.roles.insert(holder.clone(), (role, realms)).is_some();
         if is_repeated || self.other_names.iter().any(|name| self.roles.contains_key(name)) {
             return Err(Refusal::Invalid(format!("{holder} is listed twice").into()).into());

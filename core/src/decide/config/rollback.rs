@@ -3,6 +3,7 @@
 use serde_json::Value;
 use tessera_proto::{ChangeOptions, ConfigReport};
 
+use super::account;
 use super::application::take_keys;
 use super::describe::current;
 use super::history::{self, Details};
@@ -58,7 +59,9 @@ impl Request for RollbackConfig {
         };
         let mut plan = Plan { renames: original_names(&changes), ..Plan::default() };
         for ItemChange { id, before, after } in history::merge(changes) {
-            let [mut before, mut after] = [before, after].map(|item| item.map(Item::with_implied_values));
+            let [mut before, mut after] = [before, after].map(|item| {
+                Some(account::complete(&id, item?.with_implied_values(), || cx.view.get(&key::RoleBindings)))
+            });
             // A role is bound to an account, which a policy of another name would not be.
             for policy in before
                 .iter_mut()

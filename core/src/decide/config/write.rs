@@ -274,6 +274,7 @@ fn set_provider(cx: &mut Context<'_>, channel: Channel, id: &ItemId, item: &Item
 }
 
 fn set_policy(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
+    let item = super::account::bind(cx, id, item.clone())?;
     item.allow_only(&["active", "scope", "action", "realm", "user", "client", "time"])?;
     let request = SetPolicy {
         name: Some(id.name.clone()),

@@ -18,12 +18,14 @@ mod write_access;
 
 use tessera_texts::{Label, Text};
 
+use crate::decide::admins::roles::bindings;
 use crate::decide::prelude::*;
 use crate::decide::rights::require_all_rights;
 use crate::decide::stored::settings::mark_modified;
 use crate::policy::admin_lockout::lockout_risk;
 use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, keep_exceptions, seal_secrets, sealed_urls};
 use crate::policy::masking::{mask_actions, unmask_actions, with_actions};
+use crate::policy::role::Holder;
 use crate::policy::validate::{InvalidAction, check_actions, normalize_policy};
 use crate::policy::{PolicyChanges, PolicyFields, import_export};
 use crate::record::PolicyV1;
@@ -383,6 +385,14 @@ impl Request for ImportPolicy {
             // The reply must not reveal the secrets that were restored for a mask.
             let masked = record.action.contains(SECRET_MASK).then(|| record.action.clone());
             writer.write(cx, &name, record, enforce)?;
+            if let Some(role) = writer.get(&policy).and_then(|written| written.role.as_ref())
+                && before.is_none()
+                && matches!(role.holder, Holder::User { .. })
+                && bindings::account_of(cx, role).is_none()
+            {
+                let problem = text!(error_policy_file_lacks_account, name, holder = role.holder);
+                return Err(Refusal::Invalid(problem).about("file").into());
+            }
             let written = writer
                 .get(&policy)
                 .map(|written| with_actions(written, masked.as_ref().unwrap_or(&written.record.action)));

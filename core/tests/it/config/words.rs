@@ -5,8 +5,10 @@ use tessera_core::decide::admins::local_accounts::AddAdmin;
 use tessera_core::decide::admins::roles::{ListRoles, RoleHolder, RoleParams, SetRole, unbound_roles};
 use tessera_core::decide::config::ExportConfig;
 use tessera_core::decide::system::applications::{AddApplicationKey, RevokeApplicationKey};
+use tessera_core::decide::system::policy::ImportPolicy;
 use tessera_core::decide::system::self_enrollment::{GetSelfEnrollment, SetSelfEnrollment};
 use tessera_core::decision::facts::{Answer, Question};
+use tessera_core::policy::import_export;
 use tessera_core::resolver::roster::{Freshness, Roster};
 use tessera_core::user::UserEntry;
 use tessera_core::user::group::Group;
@@ -403,10 +405,29 @@ fn an_export_gives_a_namesake_on_a_new_cluster_nothing() {
             assert!(account(&new).contains(ID) && !account(&new).contains("namesake"), "{}", account(&new));
             assert_export_changes_nothing(&mut new);
         }
-        let mut taken = site_with(&[("audra", "namesake"), ("audrey", ID)]);
-        apply(&mut taken, &examples(GUIDE)[0]).unwrap();
-        assert_rejected(&mut taken, request(&file), "another account");
     }
+
+    // The namesake gets the role by mistake, which is undone.
+    let mut taken = site_with(&[("audra", "namesake")]);
+    apply(&mut taken, &with_secrets(&short(&mut old))).unwrap();
+    let before = short(&mut taken);
+    let (username, resolver) = (Some("audra".to_owned()), Some("staff".to_owned()));
+    let holder = RoleHolder { username, resolver, ..RoleHolder::default() };
+    taken.run(&SetRole { holder, role: RoleParams { name: Some("auditor".into()), realms: None } }).unwrap();
+    assert_rejected(&mut taken, request(&before), "not found");
+    roll_back(&mut taken, RollbackTarget::Undo(2)).unwrap();
+    assert_eq!(short(&mut taken), before);
+
+    // A policy file has no IDs.
+    let policies = Configuration::load(&old).policies;
+    let auditor = policies.iter().filter(|policy| policy.name.as_str().starts_with("role_auditor"));
+    let import = ImportPolicy {
+        file: Some(import_export::export(auditor.map(AsRef::as_ref))),
+        ..ImportPolicy::default()
+    };
+    assert!(old.decide(&import).reply.is_ok());
+    let refusal = site_with(&[("audra", "namesake")]).run(&import).unwrap_err();
+    assert!(refusal.to_string().contains("which account"), "{refusal}");
 
     let mut file = with_secrets(&short(&mut old));
     file["roles"]["auditor"] = json!([{ "resolver": "staff", "login": "audra", "ended": true }]);

@@ -1,7 +1,7 @@
 //! Binds roles to accounts, so that a role does not pass to the next holder of a name.
 //!
-//! Bindings outlive their roles, and a file can only add one. A role that a file or a rollback brings back therefore still
-//! means the account that it was assigned to. Only assigning the role again changes that.
+//! Bindings outlive their roles, so a role that is brought back by name still means the account that it was assigned to.
+//! Versions and exports of the configuration also name the account of a directory's user.
 
 use super::params::find_resolver;
 use crate::decide::directory::{LoginMatch, UserLookup, match_login, search_users};
@@ -48,21 +48,20 @@ pub(super) fn set(cx: &mut Context<'_>, assignment: &Assignment, account: Option
     });
 }
 
-/// Binds a role to the account that a file names, unless the role has ended here.
+pub(crate) fn account_of(cx: &mut Context<'_>, role: &Assignment) -> Option<BoundAccount> {
+    Some(load(cx).roles.get(&role.binding_key()?)?.account.clone())
+}
+
+/// Binds a role to the account that a file or an earlier version names.
 pub(crate) fn declare(cx: &mut Context<'_>, role: &Assignment, account: BoundAccount) -> Result<(), Stop> {
-    let Assignment { holder: holder @ Holder::User { .. }, .. } = role else {
-        return Err(Refusal::invalid("id", "only a role of a directory's user or group has one").into());
-    };
-    match role.binding_key().and_then(|key| load(cx).roles.get(&key).map(|stored| stored.account.clone())) {
-        Some(stored) if stored == account || stored == BoundAccount::Removed => Ok(()),
-        Some(_) => {
-            let problem = format!(
-                "the role of {holder} was assigned to another account; use 'tessera admin role set', and export again"
-            );
-            Err(Refusal::Conflict(problem.into()).into())
-        }
-        None => require_all_rights(cx, "assign roles").map(|()| set(cx, role, Some(account))),
+    if !matches!(role.holder, Holder::User { .. }) {
+        return Err(Refusal::invalid("id", "only a directory's user or group has one").into());
     }
+    if account_of(cx, role).as_ref() != Some(&account) {
+        require_all_rights(cx, "assign roles")?;
+        set(cx, role, Some(account));
+    }
+    Ok(())
 }
 
 /// Ends all present and former roles of the local administrators and API keys that a decision deletes.

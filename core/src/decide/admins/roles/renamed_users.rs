@@ -30,12 +30,11 @@ pub(super) fn all_names(policies: &PolicySet, resolver: &str, user: &UserEntry) 
     own.chain(listed_names(policies, resolver, user)).collect()
 }
 
-/// Like [`super::identify`], for a user whom a file names by account. The login is then only the role's label.
+/// Like [`super::identify`], for a user whom a file names by account.
 pub(crate) fn identify(
     cx: &mut Context<'_>,
     holder: &Holder,
     account: &BoundAccount,
-    warnings: &mut Vec<String>,
 ) -> Result<(Holder, BTreeSet<Holder>), Stop> {
     let BoundAccount::DirectoryUser(id) = account else { return Ok((holder.clone(), BTreeSet::new())) };
     let configuration = cx.view.configuration();
@@ -45,10 +44,8 @@ pub(crate) fn identify(
         let holder = format!("{holder} with the ID {id}");
         return Err(Refusal::NotFound(text!(error_holder_not_found, holder)).into());
     };
-    if !holder.has_login_of(&user) {
-        warnings.push(format!("roles: the ID of {holder} belongs to {}, who has the role", user.login));
-    }
-    Ok((holder.clone(), all_names(&configuration.policies, holder.resolver(), &user)))
+    let found = Holder::User { resolver: holder.resolver().to_owned(), login: user.login.clone() };
+    Ok((found, all_names(&configuration.policies, holder.resolver(), &user)))
 }
 
 /// Returns the names under which a holder's roles are listed. A listed name is not looked up, so that its role can be
