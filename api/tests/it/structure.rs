@@ -21,6 +21,7 @@ const CORE_ALLOWED_DEPENDENCIES: &str = "\
     universal-hash untrusted unty zeroize zeroize_derive zmij
     tessera-texts displaydoc fluent-bundle fluent-langneg fluent-syntax intl-memoizer intl_pluralrules rustc-hash self_cell
     smallvec tinystr type-map unic-langid unic-langid-impl
+    miniz_oxide adler2 simd-adler32
     ciborium ciborium-io ciborium-ll half zerocopy zerocopy-derive
     derive_more derive_more-impl convert_case unicode-segmentation unicode-xid
     tessera-proto dyn-clone ref-cast ref-cast-impl schemars schemars_derive serde_derive_internals";
