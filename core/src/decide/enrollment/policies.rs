@@ -167,6 +167,9 @@ pub(crate) fn check_realm_limits(
 ) -> Result<(), Stop> {
     for realm in realms {
         let Some(max) = value(cx, &TOKENCOUNT, policy_scope.subject(realm))? else { continue };
+        if is_far_from_limit(cx, realm, incoming.len(), max) {
+            continue;
+        }
         let count = count_active_tokens(cx, realm, incoming).saturating_add(incoming.len());
         if i64::try_from(count).unwrap_or(i64::MAX) > max {
             let refusal = realm_full_error(realm, max);
@@ -180,6 +183,15 @@ pub(crate) fn check_realm_limits(
 
 pub(crate) fn realm_full_error(realm: &RealmName, max: i64) -> Refusal {
     Refusal::NotAllowed(text!(error_realm_realm_reached_limit, realm, max))
+}
+
+/// Returns true if `added` tokens fit below `max` even if all the others are active. Counting those reads each of them,
+/// which a bulk change would repeat for every token or batch.
+pub(crate) fn is_far_from_limit(cx: &mut Context<'_>, realm: &RealmName, added: usize, max: i64) -> bool {
+    let index = IndexKey::TokensInRealm(realm.clone());
+    let most = cx.view.untracked_state().index_len(&index).saturating_add(added);
+    cx.view.depend_on(index);
+    i64::try_from(most).is_ok_and(|most| most <= max)
 }
 
 /// Counts the active tokens in a realm that are not in `excluded`.

@@ -124,6 +124,21 @@ fn audit_rows_identify_the_recipients() {
 }
 
 #[test]
+fn a_batch_reads_no_other_tokens_of_a_realm_that_is_below_its_limit() {
+    let preconditions = |tokens| {
+        let mut site = Site::with_started_job(600);
+        add_policy(&mut site.0, "limit", "enrollment", "tokencount=100", "corp");
+        for number in 0..tokens {
+            add_token(&mut site.0, &format!("T{number}"), None, &["corp"]);
+        }
+        let decision = site.0.decide(&PrepareBatch { job: 1 });
+        assert_eq!(decision.reply.unwrap().unwrap().emails.len(), 2);
+        decision.txn.expects.len()
+    };
+    assert_eq!(preconditions(50), preconditions(0));
+}
+
+#[test]
 fn a_job_knows_when_no_link_is_left() {
     let mut site = Site::with_started_job(600);
     let emails = site.send_after(0);

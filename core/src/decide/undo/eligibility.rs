@@ -3,7 +3,9 @@
 use super::outcome::SkipReason;
 use super::permissions::Permissions;
 use crate::decide::directory::{UserLookup, resolver_ref, user_by_id};
-use crate::decide::enrollment::policies::{EnrollmentScope, check_owner_token_limits, count_active_tokens};
+use crate::decide::enrollment::policies::{
+    EnrollmentScope, check_owner_token_limits, count_active_tokens, is_far_from_limit,
+};
 use crate::decide::policy_lookup::value;
 use crate::decide::prelude::*;
 use crate::decide::rights::device_routes::ForwardTokens;
@@ -219,6 +221,9 @@ impl<'a> Limits<'a> {
     ) -> Result<bool, Stop> {
         let Some(max) = value(cx, &TOKENCOUNT, scope.subject(realm))? else { return Ok(false) };
         let batch = self.batch;
+        if is_far_from_limit(cx, realm, batch.len() + 1, max) {
+            return Ok(false);
+        }
         let others = *self
             .other_active_tokens
             .entry(realm.clone())

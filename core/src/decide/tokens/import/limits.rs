@@ -1,7 +1,7 @@
 //! Enforces token limits during an import, counting tokens that are not yet in the state.
 
 use crate::decide::enrollment::policies::{
-    EnrollmentScope, check_owner_token_limits, count_active_tokens, realm_full_error,
+    EnrollmentScope, check_owner_token_limits, count_active_tokens, is_far_from_limit, realm_full_error,
 };
 use crate::decide::policy_lookup::value;
 use crate::decide::prelude::*;
@@ -105,11 +105,12 @@ impl<'a> Limits<'a> {
         realm: &RealmName,
     ) -> Result<(), Stop> {
         let Some(max) = value(cx, &TOKENCOUNT, policy_scope.subject(realm))? else { return Ok(()) };
-        let existing = *self.existing_counts.entry(realm.clone()).or_insert_with(|| {
-            count_active_tokens(cx, realm, &BTreeSet::new())
-                + self.added_by_earlier_batches.active_count(realm)
-        });
-        let count = existing + self.added.active_count(realm) + 1;
+        let added = self.added_by_earlier_batches.active_count(realm) + self.added.active_count(realm) + 1;
+        if is_far_from_limit(cx, realm, added, max) {
+            return Ok(());
+        }
+        let existing = self.existing_counts.entry(realm.clone());
+        let count = *existing.or_insert_with(|| count_active_tokens(cx, realm, &BTreeSet::new())) + added;
         let is_full = i64::try_from(count).unwrap_or(i64::MAX) > max;
         if is_full { Err(realm_full_error(realm, max).into()) } else { Ok(()) }
     }
