@@ -1,15 +1,23 @@
 //! `/admin/show`: token listing.
 
+mod row_splitter;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use self::row_splitter::RowSplitter;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
+use crate::reply::Reply;
 use crate::token::TokenSelector;
-use crate::transport::present;
+use crate::transport::{REPLY_BYTES_MAX, Request, present};
+
+const PATH: &str = "/admin/show";
+/// A longer list is streamed by [`Client::for_each_token`].
+const SHORT_LIST_ROWS: u64 = 200;
 
 /// Filters, sort order and pagination for a token list. `None` fields are not sent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -165,6 +173,29 @@ impl ShowRequest {
     fn realm_as_filter(&self) -> RealmParams<'_> {
         RealmParams { owner: None, tokens: self.realm.as_deref() }
     }
+
+    fn parameters(&self, realms: RealmParams<'_>) -> Vec<(String, String)> {
+        let (page, page_size) = (self.page.map(|n| n.to_string()), self.page_size.map(|n| n.to_string()));
+        let fields = self.user_fields.join(",");
+        let parameters = present(&[
+            ("serial", self.serial.as_deref()),
+            ("user", self.user.as_deref()),
+            ("realm", realms.owner),
+            ("viewrealm", realms.tokens),
+            ("filter", self.filter.as_deref()),
+            ("sortby", self.sort_by.as_deref()),
+            ("sortdir", self.descending.then_some("desc")),
+            ("page", page.as_deref()),
+            ("pagesize", page_size.as_deref()),
+            ("user_fields", (!fields.is_empty()).then_some(fields.as_str())),
+            ("state", self.with_state.then_some("true")),
+        ]);
+        parameters.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    }
+}
+
+fn borrowed(parameters: &[(String, String)]) -> Vec<(&str, &str)> {
+    parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect()
 }
 
 impl Client {
@@ -177,8 +208,51 @@ impl Client {
     /// # Errors
     /// Transport and API errors, including when the page is out of range.
     pub async fn show_tokens(&self, request: &ShowRequest) -> Result<TokenPage, ClientError> {
+        Ok(self.find_token_page(request).await?.0)
+    }
+
+    /// Calls `visit` for every token that matches, whatever page the request names. The list may have any length.
+    ///
+    /// A long list is one streamed reply. For each further page, the server would scan all tokens and list the directory
+    /// again.
+    ///
+    /// # Errors
+    /// Transport and API errors, which may occur after some tokens have been visited.
+    pub async fn for_each_token(
+        &self,
+        request: &ShowRequest,
+        visit: &mut (dyn FnMut(TokenRow) + Send),
+    ) -> Result<(), ClientError> {
+        // Unlike a stream, this request finds a node that works.
+        let first = ShowRequest { page: Some(1), page_size: Some(SHORT_LIST_ROWS), ..request.clone() };
+        let (page, realms) = self.find_token_page(&first).await?;
+        if page.pages <= 1 {
+            page.rows.into_iter().for_each(visit);
+            return Ok(());
+        }
+        let all = ShowRequest { page: None, page_size: None, ..request.clone() }.parameters(realms);
+        let mut download = self.download(&Request::get(PATH, &borrowed(&all)), "application/json").await?;
+        let mut splitter = RowSplitter::default();
+        while let Some(chunk) = download.next().await? {
+            for row in splitter.push(&chunk) {
+                let row = serde_json::from_slice(&row).and_then(lenient::read);
+                visit(row.map_err(|_| ClientError::bad_reply(PATH, "unexpected `result.value`"))?);
+            }
+            if splitter.buffered_bytes() > REPLY_BYTES_MAX {
+                return Err(ClientError::bad_reply(PATH, "exceeds the 256 MiB limit"));
+            }
+        }
+        Reply::parse(PATH, &self.transport.finish_stream(download, splitter.envelope))?.ensure_ok().map(drop)
+    }
+
+    /// Also returns the realm parameters that found the page.
+    async fn find_token_page<'a>(
+        &self,
+        request: &'a ShowRequest,
+    ) -> Result<(TokenPage, RealmParams<'a>), ClientError> {
+        let filter = request.realm_as_filter();
         let Some(realms) = request.realm_for_owner() else {
-            return self.fetch_token_page(request, request.realm_as_filter()).await;
+            return Ok((self.fetch_token_page(request, filter).await?, filter));
         };
         let found = self.fetch_token_page(request, realms).await;
         let needs_fallback = match &found {
@@ -194,10 +268,10 @@ impl Client {
             let probe =
                 ShowRequest { user, realm, page: Some(1), page_size: Some(1), ..ShowRequest::default() };
             if self.fetch_token_page(&probe, realms).await?.rows.is_empty() {
-                return self.fetch_token_page(request, request.realm_as_filter()).await;
+                return Ok((self.fetch_token_page(request, filter).await?, filter));
             }
         }
-        found
+        Ok((found?, realms))
     }
 
     /// Lists the tokens that an operation with this selector would affect. The owner is resolved just as it would be
@@ -228,23 +302,8 @@ impl Client {
             #[serde(default)]
             resultset: TokenPage,
         }
-        let (page, page_size) =
-            (request.page.map(|n| n.to_string()), request.page_size.map(|n| n.to_string()));
-        let fields = request.user_fields.join(",");
-        let parameters = present(&[
-            ("serial", request.serial.as_deref()),
-            ("user", request.user.as_deref()),
-            ("realm", realms.owner),
-            ("viewrealm", realms.tokens),
-            ("filter", request.filter.as_deref()),
-            ("sortby", request.sort_by.as_deref()),
-            ("sortdir", request.descending.then_some("desc")),
-            ("page", page.as_deref()),
-            ("pagesize", page_size.as_deref()),
-            ("user_fields", (!fields.is_empty()).then_some(fields.as_str())),
-            ("state", request.with_state.then_some("true")),
-        ]);
-        let listing: Listing = self.get("/admin/show", &parameters).await?.into_lenient()?;
+        let listing: Listing =
+            self.get(PATH, &borrowed(&request.parameters(realms))).await?.into_lenient()?;
         Ok(TokenPage { rows: listing.data, ..listing.resultset })
     }
 }

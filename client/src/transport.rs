@@ -17,7 +17,7 @@ use crate::reply::{RawReply, Reporting, check_status};
 use crate::session::Session;
 
 /// Maximum size of a reply body.
-const REPLY_BYTES_MAX: usize = 256 * 1024 * 1024;
+pub(crate) const REPLY_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// How long an unreachable node stays at the end of the failover order.
 const UNREACHABLE_BACKOFF: Duration = Duration::from_secs(3);
 /// A node that has not responded after this long may be frozen, so a retryable request is also sent to the
@@ -290,6 +290,12 @@ impl Transport {
         }
         let body = read_body(&url, request.path, response).await?;
         Ok(Err(RawReply { url, status, headers, body, reporting: self.reporting }))
+    }
+
+    /// Returns a streamed reply as an ordinary one, with the part of its body that the caller has kept.
+    pub(crate) fn finish_stream(&self, Download { url, response }: Download, body: Vec<u8>) -> RawReply {
+        let (status, headers) = (response.status().as_u16(), response.headers().clone());
+        RawReply { url, status, headers, body, reporting: self.reporting }
     }
 
     async fn stream_with_failover(&self, request: &Request<'_>) -> Result<Download, ClientError> {

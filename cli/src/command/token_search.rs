@@ -1,39 +1,19 @@
-//! Fetches tokens page by page, and searches and sorts them on the client using the values shown in tables.
+//! Fetches all matching tokens, and searches and sorts them on the client using the values shown in tables.
 
 use std::collections::BTreeMap;
 
-use tessera_client::{Client, ClientError, ShowRequest, TokenPage, TokenRow};
+use tessera_client::{Client, ClientError, ShowRequest, TokenRow};
 
 use crate::command::timestamp::Timestamp;
 
-/// Tokens per request.
-const PAGE_SIZE: u64 = 5000;
-
-/// Fetches one page of the tokens that match `request`. Pages count from 1.
-pub(super) async fn page(
-    client: &Client,
-    request: &ShowRequest,
-    number: u32,
-) -> Result<TokenPage, ClientError> {
-    let sort_by = request.sort_by.clone().or_else(|| Some("TokenSerialnumber".to_owned()));
-    let (page, page_size) = (Some(number.into()), Some(PAGE_SIZE));
-    client.show_tokens(&ShowRequest { sort_by, page, page_size, ..request.clone() }).await
-}
-
-/// Calls `visit` for every token that matches `request`, page by page.
+/// Calls `visit` for every token that matches `request`, by default in the order of their serials.
 pub(super) async fn for_each(
     client: &Client,
     request: &ShowRequest,
-    mut visit: impl FnMut(TokenRow),
+    mut visit: impl FnMut(TokenRow) + Send,
 ) -> Result<(), ClientError> {
-    for number in 1.. {
-        let found = page(client, request, number).await?;
-        found.rows.into_iter().for_each(&mut visit);
-        if found.pages <= i64::from(number) {
-            break;
-        }
-    }
-    Ok(())
+    let sort_by = request.sort_by.clone().or_else(|| Some("TokenSerialnumber".to_owned()));
+    client.for_each_token(&ShowRequest { sort_by, ..request.clone() }, &mut visit).await
 }
 
 /// Whether a filter is one of the server's keywords, such as `/:inactive:/`.

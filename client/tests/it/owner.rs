@@ -92,3 +92,39 @@ async fn selected_tokens_resolves_the_owner_like_a_write_call() {
     let expected = "/admin/show?user=alice&realm=vpn&viewrealm=*&sortby=TokenSerialnumber";
     assert_eq!(request_targets(&server), [expected]);
 }
+
+fn as_json(mut response: MockResponse) -> MockResponse {
+    if let MockResponse::Reply { headers, .. } = &mut response {
+        headers.push(("Content-Type", "application/json".to_owned()));
+    }
+    response
+}
+
+/// Each further page would make the server list the directory again.
+#[tokio::test]
+async fn a_long_list_is_fetched_whole_with_the_realm_that_found_its_first_page() {
+    let (server, client) = mock_server(|request| match &request.target {
+        target if target.contains("&realm=") => page(&[]),
+        target if target.contains("page=") => value(r#"{"data": [{}], "resultset": {"pages": 70}}"#),
+        _ => as_json(page(&["A1", "A2"])),
+    })
+    .await;
+    let mut serials = Vec::new();
+    client
+        .for_each_token(&request_for("alice", "vpn"), &mut |token| serials.push(token.serial))
+        .await
+        .unwrap();
+    assert_eq!(serials, ["A1", "A2"]);
+    assert_eq!(request_targets(&server)[3..], ["/admin/show?user=alice&viewrealm=vpn"]);
+}
+
+#[tokio::test]
+async fn a_long_list_that_ends_early_is_an_error() {
+    let (_server, client) = mock_server(|request| match request.target.contains("page=") {
+        true => value(r#"{"data": [{}], "resultset": {"pages": 2}}"#),
+        false => as_json(ok(r#"{"result": {"status": true, "value": {"data": [{}"#)),
+    })
+    .await;
+    let error = client.for_each_token(&ShowRequest::default(), &mut drop).await.unwrap_err();
+    assert!(error.to_string().contains("JSON envelope"), "{error}");
+}

@@ -29,6 +29,9 @@ const HEADER: [&str; 16] = [
     "description",
 ];
 
+/// The number of tokens between two reports of progress.
+const PROGRESS_STEP: usize = 5000;
+
 #[derive(Args, Debug)]
 pub(crate) struct Export {
     /// Output file; must not exist [default: standard output]
@@ -50,22 +53,16 @@ pub(crate) struct Export {
 
 impl Export {
     pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let mut file = match &self.output {
+        let file = match &self.output {
             Some(path) => {
                 Some(File::create_new(path).with_context(|| format!("cannot create {}", path.display()))?)
             }
             None => None,
         };
-        let mut write_line = |line: &str| match &mut file {
-            Some(file) => file.write_all(line.as_bytes()).context("cannot write the file"),
-            None => {
-                output::print_raw(line.as_bytes());
-                Ok(())
-            }
-        };
         // The state comes last, so that a script finds the other columns where it expects them.
         let head = HEADER.into_iter().chain(self.user_fields.iter().map(String::as_str)).chain(["state"]);
-        write_line(&line(head))?;
+        // The server builds one long list at a time, so a pager or a slow pipe must not hold up this one.
+        let (mut text, mut count) = (line(head), 0_usize);
         let request = ShowRequest {
             serial: self.serial,
             user: self.owner,
@@ -74,28 +71,26 @@ impl Export {
             with_state: true,
             ..ShowRequest::default()
         };
-        let mut is_empty = true;
-        for page in 1.. {
-            let found = token_search::page(client, &request, page).await?;
-            is_empty &= found.rows.is_empty();
-            for token in &found.rows {
-                let owner_cells = request.user_fields.iter().map(|field| attribute(token, field));
-                let state = token.state.clone().unwrap_or_default();
-                write_line(&line(cells(token).into_iter().chain(owner_cells).chain([state])))?;
+        token_search::for_each(client, &request, |token| {
+            let owner_cells = request.user_fields.iter().map(|field| attribute(&token, field));
+            let state = token.state.clone().unwrap_or_default();
+            text.push_str(&line(cells(&token).into_iter().chain(owner_cells).chain([state])));
+            count += 1;
+            if file.is_some() && count.is_multiple_of(PROGRESS_STEP) {
+                output::print_progress(&format!("{count} tokens"));
             }
-            if self.output.is_some() && found.pages > 1 {
-                output::print_progress(&format!("page {page} of {}", found.pages));
+        })
+        .await?;
+        match file {
+            Some(mut file) => {
+                output::print_progress("");
+                file.write_all(text.as_bytes()).context("cannot write the file")?;
             }
-            if found.pages <= i64::from(page) {
-                break;
-            }
-        }
-        if self.output.is_some() {
-            output::print_progress("");
+            None => output::print_raw(text.as_bytes()),
         }
         match &request.realm {
             // CSV is read by programs, so treat it like JSON: warn about a missing realm instead of failing.
-            Some(name) if is_empty => realm::ensure_exists(client, Format::Json, name).await,
+            Some(name) if count == 0 => realm::ensure_exists(client, Format::Json, name).await,
             _ => Ok(()),
         }
     }
