@@ -5,11 +5,13 @@ start and stop, so `--alone --jobs 3` saves time.
 """
 
 import os
+import re
 import sys
 from pathlib import Path
 
 import pytest
 
+import growth
 from harness.paths import PROGRAM
 from harness.process import run
 
@@ -22,6 +24,7 @@ COMMANDS = {
     "compare": "compare.py --program={program} --etcd=etcd --all --plot=plot.png " + ONCE,
     "train": "train.py {program} --tokens=20 --clients=4 --seconds=1",
     "overload": "overload.py --program={program} --loads=2 --seconds=1 --users=3000 --cpu=0 --plot=plot.png",
+    "growth": "growth.py --program={program} --users 12 12 --rounds=1 --tolerance=inf",
     "three_sites": "compare.py --program={program} --round-trip=10 " + ONCE,
     "realistic": "realistic.py --program={program} --application --users=60 --rate=20 " + ONCE,
     "protection": "protection.py --program={program} --burst=30 " + ONCE,
@@ -55,6 +58,25 @@ def test_script_succeeds(name: str, tmp_path: Path) -> None:
 def test_every_script_has_a_command() -> None:
     scripts = {path.name for path in HERE.iterdir() if path.is_file() and path.read_bytes().startswith(b"#!")}
     assert scripts - EXCLUDED == {command.split()[0] for command in COMMANDS.values()}
+
+
+def test_growth_has_every_listing_command() -> None:
+    reference = (HERE.parent / "docs/reference/cli.md").read_text()
+    listings = re.findall(r"^#+ `?tessera (.*\b(?:list|export|search|status|history|groups|plan))`?$", reference, re.MULTILINE)
+    measured = growth.reading_commands() + growth.CHANGING
+    assert "user list" in listings
+    assert [name for name in listings if not any(command.startswith(name) for command in measured)] == []
+
+
+def test_growth_has_every_admin_page() -> None:
+    routes = (HERE.parent / "api/web/src/routes.rs").read_text()
+    pages = set(re.findall(r'"/manage/([^"]*)", (?!Post)', routes))
+    assert "users" in pages
+    # The first is no admin page yet, and the others only confirm a command that is measured or concerns one token.
+    pages -= {"login", "undo/review", "undo/purge"}
+    measured = [page.partition("?")[0] for page in growth.PAGES.split()]
+    patterns = [re.sub(r"\{\w+\}", "[^/]+", page) for page in pages]
+    assert [pattern for pattern in patterns if not any(re.fullmatch(pattern, page) for page in measured)] == []
 
 
 def test_training_needs_only_the_standard_library() -> None:
