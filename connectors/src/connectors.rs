@@ -405,7 +405,7 @@ impl Inquiry<'_> {
             ResolverKind::Scim => Arc::new(HttpResolver::open(&definition, Scim::new).await?),
             ResolverKind::Entra => Arc::new(HttpResolver::open(&definition, Entra::new).await?),
             ResolverKind::Sql if requested.definition.readonly => {
-                Arc::new(ManagedResolver::new(&definition)?)
+                Arc::new(ManagedResolver::open(&definition).await?)
             }
             ResolverKind::Sql => {
                 let resolver = SqlResolver::new(&definition, root_dir, Arc::clone(failed_servers))?;

@@ -70,13 +70,15 @@ use crate::password::{HashSource, PasswordVerdict};
 pub const ANY_FIELD: &str = "searchTerm";
 
 /// Evaluates a search term, for resolvers that filter their users locally.
-fn matches_term(entry: &UserEntry, term: &SearchTerm) -> bool {
+fn matches_term<'a>(mut attributes: impl Iterator<Item = (&'a str, &'a str)>, term: &SearchTerm) -> bool {
     if term.field == ANY_FIELD {
-        return entry.attributes.values().any(|text| matches_ignore_case(&term.pattern, text));
+        return attributes.any(|(_, text)| matches_ignore_case(&term.pattern, text));
     }
     // Unknown fields do not restrict the search.
-    let text = entry.attributes.get(&term.field.to_lowercase());
-    text.is_none_or(|text| matches_ignore_case(&term.pattern, text))
+    let field = term.field.to_lowercase();
+    attributes
+        .find(|(name, _)| *name == field)
+        .is_none_or(|(_, text)| matches_ignore_case(&term.pattern, text))
 }
 
 /// A resolver failure. Never means "not found" or "wrong password".

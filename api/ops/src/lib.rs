@@ -23,5 +23,6 @@ pub mod sinks;
 pub mod table_params;
 pub mod token_import;
 pub mod undo;
+pub mod user_import;
 pub mod user_paging;
 pub mod user_status;

@@ -65,8 +65,9 @@ pub(crate) enum User {
     ///
     /// If you map columns by number, as in `--column userid=3`, they count from 0 and no other column is read.
     ///
-    /// Users are stored encrypted, in at most 3 MiB. Reading stops at 200,000 users, and files over 1 MiB wait for
-    /// running token imports. The resolver itself can only be renamed or deleted.
+    /// A resolver holds at most 200,000 users, compressed and encrypted in 3.5 MiB. That is enough for 100,000 users with
+    /// names and email addresses, but only for about 25,000 with passwords. Files over 1 MiB wait for running token
+    /// imports. The resolver itself can only be renamed or deleted.
     #[command(
         after_help = "Example:\n  tessera user import staff.csv --resolver staff --plaintext-passwords --dry-run\n\n\
         Without a header row or --column, a file needs these eight columns: username, userid, surname, givenname, \

@@ -9,6 +9,7 @@ use tessera_core::resolver::failure::FailureCause;
 use tessera_core::resolver::resolver_name::{ResolverRef, is_active_directory};
 use tessera_core::secret::{Keyring, Purpose, SealError, SecretText};
 use tessera_core::settings::parse_bool;
+use zeroize::Zeroizing;
 
 use super::ResolverError;
 
@@ -120,16 +121,21 @@ impl<'a> Definition<'a> {
 
     /// Decrypts a secret parameter. Returns an empty secret if it is absent.
     pub(crate) fn secret(&self, parameter: &'static str) -> Result<SecretText, DefinitionError> {
-        let sealed = match self.stored.parameters.get(parameter) {
-            Some(Parameter::Secret(sealed)) => sealed,
-            Some(Parameter::Plain(text)) => return Ok(SecretText::from(&**text)),
-            None => return Ok(SecretText::from("")),
-        };
-        let opened = self
-            .keyring
-            .open(Purpose::Resolver, &format!("{}/{parameter}", self.name), sealed)
-            .map_err(|error| DefinitionError::Sealed(parameter, error))?;
-        Ok(SecretText::new(String::from_utf8_lossy(&opened).into_owned()))
+        Ok(SecretText::new(String::from_utf8_lossy(&self.secret_bytes(parameter)?).into_owned()))
+    }
+
+    pub(super) fn secret_bytes(
+        &self,
+        parameter: &'static str,
+    ) -> Result<Zeroizing<Vec<u8>>, DefinitionError> {
+        match self.stored.parameters.get(parameter) {
+            Some(Parameter::Secret(sealed)) => self
+                .keyring
+                .open(Purpose::Resolver, &format!("{}/{parameter}", self.name), sealed)
+                .map_err(|error| DefinitionError::Sealed(parameter, error)),
+            Some(Parameter::Plain(text)) => Ok(Zeroizing::new(text.as_bytes().to_vec())),
+            None => Ok(Zeroizing::default()),
+        }
     }
 
     pub(crate) fn misconfigured(&self, error: DefinitionError) -> ResolverError {

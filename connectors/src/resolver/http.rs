@@ -242,8 +242,10 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
                 }
                 None => self.all_users(deadline).await?,
             };
-            let matches =
-                |entry: &UserEntry| terms.iter().all(|term| exact == Some(term) || matches_term(entry, term));
+            let matches = |entry: &UserEntry| {
+                let attributes = entry.attributes.iter().map(|(name, text)| (name.as_str(), text.as_str()));
+                terms.iter().all(|term| exact == Some(term) || matches_term(attributes.clone(), term))
+            };
             Ok((
                 users.into_iter().map(|user| user.entry).filter(matches).map(Arc::new).collect(),
                 is_doubtful,

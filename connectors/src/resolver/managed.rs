@@ -1,10 +1,13 @@
 //! Resolver for imported users, who are stored encrypted in the resolver definition.
+//!
+//! There may be 200,000, so work on all of them runs on a blocking thread, and an entry is built only when it is asked for.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use tessera_core::decision::facts::SearchTerm;
-use tessera_core::import::managed_users::{IGNORE_CASE, ManagedUser, USERS};
+use tessera_core::import::managed_users::{IGNORE_CASE, ManagedUser, USERS, stored_list};
+use tessera_core::resolver::failure::FailureCause;
 use tessera_core::secret::SecretText;
 use tessera_core::text::text_search::fold;
 use tessera_core::user::{UserEntry, UserId};
@@ -18,7 +21,6 @@ use crate::password::{HashSource, HashSurvey};
 pub(crate) struct ManagedResolver {
     name: String,
     users: Arc<[ManagedUser]>,
-    entries: Vec<Arc<UserEntry>>,
     ignores_case: bool,
     /// By each result of [`login_keys`]. Several users share one only if case is ignored.
     by_login: HashMap<String, Vec<usize>>,
@@ -27,20 +29,16 @@ pub(crate) struct ManagedResolver {
 }
 
 impl ManagedResolver {
-    pub(crate) fn new(definition: &Definition<'_>) -> Result<Self, ResolverError> {
-        let text = definition.secret(USERS).map_err(|error| definition.misconfigured(error))?;
-        let users: Vec<ManagedUser> = match text.expose() {
-            "" => Vec::new(),
-            text => serde_json::from_str(text).map_err(|_| {
-                definition.misconfigured(DefinitionError::invalid(USERS, "malformed user list"))
-            })?,
-        };
-        let ignores_case = definition.flag(IGNORE_CASE);
-        let entry = |user: &ManagedUser| UserEntry {
-            ignores_case,
-            ..local_user(&user.userid, &user.username, &user.password, user.attributes())
-        };
-        let entries = users.iter().map(entry).map(Arc::new).collect();
+    pub(crate) async fn open(definition: &Definition<'_>) -> Result<Self, ResolverError> {
+        let list = definition.secret_bytes(USERS).map_err(|error| definition.misconfigured(error))?;
+        let (name, ignores_case) = (definition.name().to_owned(), definition.flag(IGNORE_CASE));
+        let load = move || Some(Self::new(name, stored_list::decode(&list)?, ignores_case));
+        run_blocking(definition.name(), load)
+            .await?
+            .ok_or_else(|| definition.misconfigured(DefinitionError::invalid(USERS, "malformed user list")))
+    }
+
+    fn new(name: String, users: Vec<ManagedUser>, ignores_case: bool) -> Self {
         let (mut by_login, mut by_id) = (HashMap::<_, Vec<_>>::new(), HashMap::<_, Vec<_>>::new());
         for (index, user) in users.iter().enumerate() {
             for key in login_keys(&user.username, ignores_case) {
@@ -48,19 +46,26 @@ impl ManagedResolver {
             }
             by_id.entry(user.userid.clone()).or_default().push(index);
         }
-        Ok(Self {
-            name: definition.name().to_owned(),
-            users: users.into(),
-            entries,
-            ignores_case,
-            by_login,
-            by_id,
-        })
+        Self { name, users: users.into(), ignores_case, by_login, by_id }
     }
 
     fn with_id(&self, id: &str) -> impl Iterator<Item = Arc<UserEntry>> {
-        self.by_id.get(id).into_iter().flatten().filter_map(|index| self.entries.get(*index)).cloned()
+        let users = self.by_id.get(id).into_iter().flatten().filter_map(|index| self.users.get(*index));
+        users.map(|user| entry(user, self.ignores_case))
     }
+}
+
+fn entry(user: &ManagedUser, ignores_case: bool) -> Arc<UserEntry> {
+    let entry = local_user(&user.userid, &user.username, &user.password, user.attributes());
+    Arc::new(UserEntry { ignores_case, ..entry })
+}
+
+async fn run_blocking<T: Send + 'static>(
+    resolver: &str,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, ResolverError> {
+    let result = tokio::task::spawn_blocking(work).await;
+    result.map_err(|error| ResolverError::unavailable(resolver, FailureCause::Other, error))
 }
 
 /// MySQL's collations that ignore case ignore accents too. Some read `ß` as `ss`, and others as `s`.
@@ -98,18 +103,22 @@ impl UserIdResolver for ManagedResolver {
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, (Vec<Arc<UserEntry>>, bool)> {
-        Box::pin(async move {
-            let found =
-                self.entries.iter().filter(|entry| terms.iter().all(|term| matches_term(entry, term)));
-            Ok((found.cloned().collect(), false))
-        })
+        let (users, terms, ignores_case) = (Arc::clone(&self.users), terms.to_vec(), self.ignores_case);
+        Box::pin(run_blocking(&self.name, move || {
+            let found = users
+                .iter()
+                .filter(|user| terms.iter().all(|term| matches_term(user.fields().into_iter(), term)));
+            (found.map(|user| entry(user, ignores_case)).collect(), false)
+        }))
     }
 
     fn inspect(&self) -> ResolverFuture<'_, Inspection> {
-        Box::pin(async move {
-            let hashes = self.users.iter().map(|user| (user.username.as_str(), user.password.as_str()));
+        let (users, ignores_case) = (Arc::clone(&self.users), self.ignores_case);
+        Box::pin(run_blocking(&self.name, move || {
+            let hashes = users.iter().map(|user| (user.username.as_str(), user.password.as_str()));
             let (warnings, unverifiable) = HashSurvey::new(HashSource::Database, hashes).into_findings();
-            Ok(Inspection { users: self.entries.clone(), warnings, unverifiable, ..Inspection::default() })
-        })
+            let users = users.iter().map(|user| entry(user, ignores_case)).collect();
+            Inspection { users, warnings, unverifiable, ..Inspection::default() }
+        }))
     }
 }

@@ -3,6 +3,8 @@
 //! All users of a resolver are kept in one encrypted parameter of its definition. As a result, imports are atomic,
 //! renaming or deleting the resolver includes its users, and nothing is readable without the cluster key.
 
+pub mod stored_list;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
@@ -18,15 +20,6 @@ use crate::decide::directory::NAME_BYTES_MAX;
 pub const USERS: &str = "Users";
 /// The parameter of a managed resolver whose logins match in any case.
 pub const IGNORE_CASE: &str = "ignoreCase";
-
-/// Maximum serialized size, enough for about 15,000 users. Transactions are limited to 4 MB.
-pub const STORED_BYTES_MAX: usize = 3 * 1024 * 1024;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "the users take up {0} bytes, but a managed resolver holds at most {STORED_BYTES_MAX}: use a database instead"
-)]
-pub struct TooManyUsers(pub usize);
 
 /// Maximum number of users in a file. Parsing stops there, because each takes about a kilobyte of memory.
 const ROWS_MAX: usize = 200_000;
@@ -51,11 +44,6 @@ const FIELDS: [Field; 8] = [
 const SCHEMA: Schema =
     Schema { fields: &FIELDS, required: [USERNAME, USERID], order: &FIELDS, is_ragged: false, fits_order };
 
-pub fn serialize_users(users: &[ManagedUser]) -> Result<Vec<u8>, TooManyUsers> {
-    let text = serde_json::to_vec(users).unwrap_or_default();
-    if text.len() > STORED_BYTES_MAX { Err(TooManyUsers(text.len())) } else { Ok(text) }
-}
-
 /// An imported user. `Debug` output omits the password.
 #[derive(Clone, derive_more::Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[debug("ManagedUser {{ userid: {userid:?}, username: {username:?}, .. }}")]
@@ -72,9 +60,9 @@ pub struct ManagedUser {
 }
 
 impl ManagedUser {
-    /// Returns all fields except the password.
+    /// Returns the names and values of all fields except the password.
     #[must_use]
-    pub fn attributes(&self) -> BTreeMap<String, String> {
+    pub fn fields(&self) -> [(&'static str, &str); 7] {
         [
             ("userid", &self.userid),
             ("username", &self.username),
@@ -84,8 +72,12 @@ impl ManagedUser {
             ("phone", &self.phone),
             ("mobile", &self.mobile),
         ]
-        .map(|(name, text)| (name.to_owned(), text.clone()))
-        .into()
+    }
+
+    /// Returns a copy of [`Self::fields`].
+    #[must_use]
+    pub fn attributes(&self) -> BTreeMap<String, String> {
+        self.fields().map(|(name, text)| (name.to_owned(), text.to_owned())).into()
     }
 }
 

@@ -6,9 +6,8 @@ use tessera_connectors::password::{
     HashSource, check_hash, has_scheme, hash_password, is_hash, is_placeholder,
 };
 use tessera_core::decide::users::resolver::stored_users;
-use tessera_core::import::managed_users::{
-    ManagedUser, STORED_BYTES_MAX, TooManyUsers, UserFileFormat, serialize_users,
-};
+use tessera_core::import::managed_users::stored_list::{self, STORED_BYTES_MAX, TooManyUsers};
+use tessera_core::import::managed_users::{ManagedUser, UserFileFormat};
 use tessera_core::secret::random::{Random, alphabet, generate};
 use tessera_core::user::ResolverName;
 
@@ -52,7 +51,7 @@ pub enum PasswordFormatError {
     TooMany(#[from] TooManyUsers),
 }
 
-/// Checks that the passwords are all hashes or all plaintext, and that the hashed user list fits the size limit.
+/// Checks that the passwords are all hashes or all plaintext, and that the users still fit once plaintext is hashed.
 pub fn check_passwords(
     users: &[ManagedUser],
     format: &UserFileFormat,
@@ -70,15 +69,13 @@ pub fn check_passwords(
             return Err(PasswordFormatError::Plain(username.clone()));
         }
     }
-    let current_size = serialize_users(users)?.len();
-    let needs_hash = |user: &&ManagedUser| is_plain && !is_placeholder(&user.password);
-    let more: usize =
-        users.iter().filter(needs_hash).map(|user| HASH_BYTES.saturating_sub(user.password.len())).sum();
-    if current_size + more > STORED_BYTES_MAX {
-        Err(TooManyUsers(current_size + more).into())
-    } else {
-        Ok(())
+    let hashes = users.iter().filter(|user| is_plain && has_password(user)).count();
+    if hashes == 0 {
+        return Ok(());
     }
+    // Hashes compress a little, so this is an upper bound.
+    let size = stored_list::encode(users)?.len() + hashes * HASH_BYTES;
+    if size > STORED_BYTES_MAX { Err(TooManyUsers::Compressed(size).into()) } else { Ok(()) }
 }
 
 #[must_use]
@@ -95,13 +92,13 @@ impl Node {
         users: Vec<ManagedUser>,
         dry_run: bool,
     ) -> Result<Vec<ManagedUser>, HashError> {
-        let configuration = self.configuration();
-        let definition = configuration.resolvers.get(resolver);
-        // If decryption fails, the import itself reports the error.
-        let stored = definition.and_then(|known| stored_users(known, resolver, &self.keyring()).ok());
-        let stored = stored.unwrap_or_default();
+        let definition = self.configuration().resolvers.get(resolver).cloned();
+        let (resolver, keyring) = (resolver.clone(), self.keyring());
         let mut random = Random::new(&entropy::bytes()?);
         let task = tokio::task::spawn_blocking(move || {
+            // If decryption fails, the import itself reports the error.
+            let stored = definition.and_then(|known| stored_users(&known, &resolver, &keyring).ok());
+            let stored = stored.unwrap_or_default();
             let stored = stored.iter().map(|user| (user.userid.as_str(), user)).collect();
             users.into_iter().map(|user| hash_user_password(user, &stored, &mut random, dry_run)).collect()
         });
@@ -151,13 +148,13 @@ mod tests {
             password: "geheim".to_owned(),
             ..ManagedUser::default()
         };
-        let users: Vec<ManagedUser> = (0..15_000).map(user).collect();
-        assert!(serialize_users(&users).is_ok());
+        let users: Vec<ManagedUser> = (0..35_000).map(user).collect();
+        assert!(stored_list::encode(&users).is_ok());
         assert!(matches!(
             check_passwords(&users, &UserFileFormat::Passwd, true),
             Err(PasswordFormatError::TooMany(_))
         ));
-        assert!(check_passwords(&users[..10_000], &UserFileFormat::Passwd, true).is_ok());
+        assert!(check_passwords(&users[..25_000], &UserFileFormat::Passwd, true).is_ok());
     }
 
     #[test]

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use tessera_api_http::settings::BODY_BYTES_MAX;
 use tessera_api_ops::table_params::user_table_options;
+use tessera_api_ops::user_import::read_users;
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use tessera_core::decide::users::resolver::{ImportUsers, MigrateResolver, MigrationSummary};
 use tessera_core::import::managed_users::{ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse};
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
-use tessera_node::{check_passwords, has_password, run_blocking};
+use tessera_node::has_password;
 
 use super::system::resolver::ResolverSummary;
 use crate::prelude::*;
@@ -74,24 +74,9 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     };
     let resolver = call.params.non_empty("resolver").ok_or(Refusal::MissingParameter("resolver"))?;
     let resolver = ResolverName::from(resolver);
-    // Parsing needs many times the file size in memory, so large files count towards the limit on concurrent imports.
-    let import_permit = if content.len() > BODY_BYTES_MAX {
-        let Some(permit) = call.shared.acquire_import_permit().await else {
-            return Ok(Reply::busy(tessera_node::Cause::Contention));
-        };
-        Some(permit)
-    } else {
-        None
-    };
-    let is_plain = call.params.is_set("passwords_in_plaintext");
-    let ParsedUsers { mut users, ignored_columns } =
-        run_blocking(|| read_uploaded_users(&call.params, content, is_plain))?;
-    drop(import_permit);
-    let dry_run = call.params.is_set("dryrun");
-    if is_plain {
-        let hash_result = call.shared.node.hash_passwords(&resolver, users, dry_run).await;
-        users = hash_result.map_err(|problem| Refusal::Invalid(problem.to_string().into()))?;
-    }
+    let (dry_run, file_bytes) = (call.params.is_set("dryrun"), content.len());
+    let ParsedUsers { users, ignored_columns } =
+        read_users(&call, &resolver, dry_run, file_bytes, || parse_file(&call.params, content)).await?;
     let first = users.iter().take(if dry_run { PREVIEW_USERS } else { 0 }).map(preview).collect();
     let ignores_case = call.params.flag("ignore_case")?;
     let differences = call.run(ImportUsers { resolver, users: users.into(), ignores_case, dry_run }).await?;
@@ -99,15 +84,12 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(ImportResponse { created, updated, modified, deleted, first, ignored_columns }))
 }
 
-/// Parses the users and checks that they fit within the storage limit.
-fn read_uploaded_users(params: &Params, content: Vec<u8>, is_plain: bool) -> Result<ParsedUsers, Refusal> {
+fn parse_file(params: &Params, content: Vec<u8>) -> Result<(ParsedUsers, UserFileFormat), Refusal> {
     let to_refusal = |problem: &dyn Display| Refusal::Invalid(problem.to_string().into()).about("file");
     let form = file_format(params)?;
     let text = decode_text(content, params.text("encoding").unwrap_or_default())
         .map_err(|problem| to_refusal(&problem))?;
-    let file = parse(&text, &form).map_err(|problem| to_refusal(&problem))?;
-    check_passwords(&file.users, &form, is_plain).map_err(|problem| to_refusal(&problem))?;
-    Ok(file)
+    Ok((parse(&text, &form).map_err(|problem| to_refusal(&problem))?, form))
 }
 
 /// Returns a user's attributes, with a `has_password` flag in place of the password.

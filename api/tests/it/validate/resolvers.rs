@@ -166,9 +166,14 @@ async fn imported_users_can_log_in_until_removed() {
     assert_eq!(import("alice,1\nalice,2", "").await.error().0, -311);
     assert_eq!(admin.post("/tools/import_users", "resolver=imported").await.error().0, 905);
     // A dry run reports the same errors as a real import, in either format.
-    let many_users: Vec<String> = (1..30_000).map(|number| format!("u{number}:x:{number}")).collect();
-    let form = format!("resolver=crowd&format=passwd&dryrun=true&file={}", many_users.join("%0A"));
-    assert!(admin.post("/tools/import_users", &form).await.error().1.contains("use a database"));
+    let many_users: Vec<String> = (1..35_000).map(|number| format!("u{number}:pw:{number}")).collect();
+    assert!(
+        import(&many_users.join("\n"), "format=passwd&dryrun=true")
+            .await
+            .error()
+            .1
+            .contains("use a database")
+    );
 
     let form = "realm=staff&resolvers=useridresolver.SQLIdResolver.IdResolver.imported";
     assert_eq!(admin.post("/system/setRealm", form).await.value(), true);

@@ -1,7 +1,6 @@
 //! Converts records to items. Secrets are decrypted, so two encryptions of one value compare equal.
 
 use data_encoding::HEXLOWER;
-use serde::de::IgnoredAny;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
@@ -11,7 +10,7 @@ use crate::configuration::application::Application;
 use crate::configuration::radius_client::RadiusClientEntry;
 use crate::decide::prelude::*;
 use crate::decide::sealed_fields::{provider_encryption_context, provider_password_context};
-use crate::import::managed_users::USERS;
+use crate::import::managed_users::{USERS, stored_list};
 use crate::policy::PolicyFields;
 use crate::policy::forward_server::{SEAL_CONTEXT, unseal_secrets};
 use crate::record::{
@@ -106,16 +105,27 @@ impl Reader<'_> {
             }
         };
         if resolver.kind == ResolverKind::Sql && resolver.readonly {
-            let users = resolver.parameters.get(USERS).map(|users| text(USERS, users)).unwrap_or_default();
-            let count = serde_json::from_str::<Vec<IgnoredAny>>(&users).map_or(0, |users| users.len());
-            let digest = HEXLOWER.encode(&Sha256::digest(users));
-            return Item::default().with("type", IMPORTED).with(USER_COUNT, count).with(USER_DIGEST, digest);
+            return self.imported_users(resolver);
         }
         let item = Item::default()
             .with("type", type_name(resolver.kind))
             .with("readonly", resolver.readonly.then_some(true))
             .with_implied_values();
         resolver.parameters.iter().fold(item, |item, (key, parameter)| item.with(key, text(key, parameter)))
+    }
+
+    fn imported_users(&self, resolver: &ResolverV1) -> Item {
+        let list = match resolver.parameters.get(USERS) {
+            Some(Parameter::Secret(sealed)) => {
+                self.keyring.open(Purpose::Resolver, &format!("{}/{USERS}", self.name), sealed).ok()
+            }
+            Some(Parameter::Plain(_)) | None => None,
+        };
+        let list = list.unwrap_or_default();
+        Item::default()
+            .with("type", IMPORTED)
+            .with(USER_COUNT, stored_list::count(&list))
+            .with(USER_DIGEST, HEXLOWER.encode(&Sha256::digest(&*list)))
     }
 
     fn provider(&self, channel: Channel, provider: &ProviderV1) -> Item {

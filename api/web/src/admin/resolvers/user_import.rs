@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use tessera_api_ops::table_params::table_options;
+use tessera_api_ops::user_import::read_users;
 use tessera_core::decide::users::resolver::ImportUsers;
 use tessera_core::import::managed_users::{ManagedUser, ParsedUsers, UserDiff, UserFileFormat, parse};
 use tessera_core::import::table::TableOptions;
 use tessera_core::resolver::failure::ResolverFailure;
 use tessera_core::text::charset::decode_text;
 use tessera_core::user::ResolverName;
-use tessera_node::{check_passwords, has_password};
+use tessera_node::has_password;
 
 use super::realm_assignment::{self, NameAndRealm};
 use super::test_result::{SampleUser, render_failure, table};
@@ -136,16 +137,8 @@ async fn uploaded_users(
     name: &str,
     dry_run: bool,
 ) -> Result<ParsedUsers, Failure> {
-    let to_failure = |problem: String| Failure::from(Refusal::Invalid(problem.into()));
-    let is_plaintext = call.params.is_set("passwords_in_plaintext");
-    let (parsed, file_format) = read(call, language)?;
-    check_passwords(&parsed.users, &file_format, is_plaintext)
-        .map_err(|problem| to_failure(problem.to_string()))?;
-    if !is_plaintext {
-        return Ok(parsed);
-    }
-    let result = call.shared.node.hash_passwords(&ResolverName::from(name), parsed.users, dry_run).await;
-    Ok(ParsedUsers { users: result.map_err(|problem| to_failure(problem.to_string()))?, ..parsed })
+    let file_bytes = call.params.file("file").map_or(0, <[u8]>::len);
+    read_users(call, &ResolverName::from(name), dry_run, file_bytes, || read(call, language)).await
 }
 
 fn read(call: &Call, language: Language) -> Result<(ParsedUsers, UserFileFormat), Refusal> {

@@ -6,14 +6,19 @@ use crate::decide::person::departure;
 use crate::decide::prelude::*;
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::settings::mark_modified;
-use crate::import::managed_users::{IGNORE_CASE, ManagedUser, USERS, UserDiff, serialize_users};
+use crate::decision::facts::LongList;
+use crate::import::managed_users::{IGNORE_CASE, ManagedUser, USERS, UserDiff, stored_list};
 use crate::import::normalize::is_formatted_number;
 use crate::policy::catalogue::access;
 use crate::record::{Parameter, ResolverV1};
 use crate::resolver::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, SealError};
+use crate::state::is_level_current;
 use crate::user::ResolverName;
 use crate::user::user_input::to_nfc;
+
+/// An import of more users takes a permit, with which the node decides it away from the threads that serve logins.
+const QUICK_USERS_MAX: usize = 1000;
 
 /// Replaces the users of a managed resolver, which is created if it does not exist.
 #[derive(Clone, Debug)]
@@ -30,10 +35,16 @@ pub struct ImportUsers {
 impl Request for ImportUsers {
     type Reply = UserDiff;
 
+    const NEEDS_LONG_TIMEOUT: bool = true;
+
     fn decide(&self, cx: &mut Context<'_>) -> Result<UserDiff, Stop> {
         require(cx, &access::IMPORT_USERS)?;
         require_system_right(cx, SystemRight::Write)?;
         cx.audit.info = self.resolver.as_str().into();
+        if self.users.len() > QUICK_USERS_MAX {
+            cx.acquire_permit(LongList::Users, None)?;
+        }
+        let list = self.encode(cx)?;
         let configuration = cx.view.configuration();
         let stored = match configuration.resolvers.get(&self.resolver) {
             Some(_) if self.resolver.as_str() == LOCAL_ADMIN_RESOLVER => {
@@ -67,7 +78,7 @@ impl Request for ImportUsers {
             .is_some_and(|old| old.parameters.contains_key(IGNORE_CASE));
         let ignores_case = self.ignores_case.unwrap_or(ignored_case);
         if !self.dry_run && (counts != (0, 0, 0) || stored.is_empty() || ignores_case != ignored_case) {
-            self.store(cx, ignores_case)?;
+            self.store(cx, &list, ignores_case)?;
             let resolver = spec(ResolverKind::Sql, self.resolver.as_str());
             let holders: BTreeMap<_, _> = self.users.iter().map(|user| (&user.userid, user)).collect();
             let has_left =
@@ -85,10 +96,18 @@ impl Request for ImportUsers {
 }
 
 impl ImportUsers {
-    fn store(&self, cx: &mut Context<'_>, ignores_case: bool) -> Result<(), Stop> {
-        let text = serialize_users(&self.users)
+    fn encode(&self, cx: &Context<'_>) -> Result<Vec<u8>, Refusal> {
+        let list = stored_list::encode(&self.users)
             .map_err(|problem| Refusal::Invalid(problem.to_string().into()).about("file"))?;
-        let sealed = cx.seal(Purpose::Resolver, &secret_identity(&self.resolver, USERS), &text)?;
+        // The list is encrypted, so the check of a decision's writes cannot see that its form is new.
+        if stored_list::is_packed(&list) && !is_level_current(cx.view.untracked_state()) {
+            return Err(Refusal::UpgradePending(text!(error_change_wait_until_all)));
+        }
+        Ok(list)
+    }
+
+    fn store(&self, cx: &mut Context<'_>, list: &[u8], ignores_case: bool) -> Result<(), Stop> {
+        let sealed = cx.seal(Purpose::Resolver, &secret_identity(&self.resolver, USERS), list)?;
         let mut parameters = BTreeMap::from([(Box::from(USERS), Parameter::Secret(sealed))]);
         parameters.extend(ignores_case.then(|| (IGNORE_CASE.into(), Parameter::Plain("True".into()))));
         let definition = ResolverV1 { kind: ResolverKind::Sql, parameters, readonly: true };
@@ -139,6 +158,6 @@ pub fn stored_users(
     keyring: &Keyring,
 ) -> Result<Vec<ManagedUser>, SealError> {
     let Some(Parameter::Secret(sealed)) = definition.parameters.get(USERS) else { return Ok(Vec::new()) };
-    let text = keyring.open(Purpose::Resolver, &secret_identity(name, USERS), sealed)?;
-    Ok(serde_json::from_slice(&text).unwrap_or_default())
+    let list = keyring.open(Purpose::Resolver, &secret_identity(name, USERS), sealed)?;
+    Ok(stored_list::decode(&list).unwrap_or_default())
 }

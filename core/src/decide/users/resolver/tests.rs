@@ -196,6 +196,34 @@ fn import_can_remove_all_users() {
     assert_eq!(differences.deleted, BTreeMap::from([("1".to_owned(), "hans".to_owned())]));
 }
 
+#[test]
+fn a_long_import_takes_a_permit_waits_for_the_upgrade_and_survives_a_rename() {
+    let user = |number: u32| ManagedUser {
+        userid: number.to_string(),
+        username: format!("user{number}"),
+        surname: "a".repeat(1000),
+        ..ManagedUser::default()
+    };
+    let import = |resolver: &str, count| ImportUsers {
+        resolver: resolver.into(),
+        users: (0..count).map(user).collect(),
+        ignores_case: None,
+        dry_run: false,
+    };
+    let mut state = TestState::with_users();
+    state.set_format_level(crate::record::PREVIOUS_LEVEL);
+    state.run(&import("imported", 10)).unwrap();
+    assert_eq!(state.permits, []);
+    assert!(matches!(state.run(&import("imported", 1001)), Err(Refusal::UpgradePending(_))));
+    assert_eq!(state.permits, [LongList::Users]);
+
+    state.set_format_level(crate::record::FORMAT_LEVEL);
+    assert_eq!(state.run(&import("imported", 1001)).unwrap().created.len(), 991);
+    let kind = Some("sqlresolver".to_owned());
+    state.run(&SetResolver { kind, parameters: BTreeMap::new(), ..set("renamed", "imported", "") }).unwrap();
+    assert_eq!(state.run(&import("renamed", 1001)).unwrap().updated.len(), 1001);
+}
+
 /// Tokens are tied to the user ID, so importing a mangled ID would separate the user from their tokens.
 #[test]
 fn import_rejects_ids_mangled_by_spreadsheet() {
