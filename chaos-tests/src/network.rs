@@ -146,11 +146,13 @@ impl Network {
         }
     }
 
-    /// Resets all connections from one node to another.
-    pub fn reset(&self, from: u64, to: u64) {
+    /// Resets all connections between two nodes, whichever of them has opened them.
+    pub fn reset(&self, one: u64, other: u64) {
         self.state.send_modify(|state| {
-            let number = state.resets.entry((from, to)).or_default();
-            *number = number.wrapping_add(1);
+            for direction in [(one, other), (other, one)] {
+                let number = state.resets.entry(direction).or_default();
+                *number = number.wrapping_add(1);
+            }
         });
     }
 

@@ -88,8 +88,10 @@ pub mod entry {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AppendRequest {
+    /// Absent in a message that has only outcomes.
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<Header>,
+    /// Absent in a message that has only a header or only outcomes.
     #[prost(message, optional, tag = "2")]
     pub vote: ::core::option::Option<VoteValue>,
     #[prost(message, optional, tag = "3")]
@@ -107,8 +109,15 @@ pub struct AppendRequest {
     /// The round trip to the receiver, as the sender has measured it; 0 when it does not tell.
     #[prost(uint32, tag = "8")]
     pub round_trip_ms: u32,
+    /// Numbers the series of consecutive requests on a stream. A higher number ends the previous series, whose remaining
+    /// requests get no reply. 0 below format level 8, where each series has its own stream.
+    #[prost(uint64, tag = "9")]
+    pub session: u64,
+    /// Answers to `AppendReply.forwarded`, in any order.
+    #[prost(message, repeated, tag = "10")]
+    pub outcomes: ::prost::alloc::vec::Vec<ForwardReply>,
 }
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AppendReply {
     #[prost(enumeration = "append_reply::Result", tag = "1")]
     pub result: i32,
@@ -125,6 +134,12 @@ pub struct AppendReply {
     /// How long the receiver's last write to its log took, in microseconds; 0 when it does not tell.
     #[prost(uint32, tag = "6")]
     pub sync_us: u32,
+    /// The session of the request.
+    #[prost(uint64, tag = "7")]
+    pub session: u64,
+    /// Proposals, read indexes and clock readings for the leader.
+    #[prost(message, repeated, tag = "8")]
+    pub forwarded: ::prost::alloc::vec::Vec<ForwardRequest>,
 }
 /// Nested message and enum types in `AppendReply`.
 pub mod append_reply {
@@ -141,6 +156,7 @@ pub mod append_reply {
     )]
     #[repr(i32)]
     pub enum Result {
+        /// The message has only `forwarded`.
         Unspecified = 0,
         Success = 1,
         /// `matching` says up to where.
@@ -148,6 +164,8 @@ pub mod append_reply {
         Conflict = 3,
         /// `vote` is higher than the sender's.
         HigherVote = 4,
+        /// The receiver answers no more requests of this session. CONFLICT and HIGHER_VOTE also end one.
+        Ended = 5,
     }
     impl Result {
         /// String value of the enum field names used in the ProtoBuf definition.
@@ -161,6 +179,7 @@ pub mod append_reply {
                 Self::Partial => "PARTIAL",
                 Self::Conflict => "CONFLICT",
                 Self::HigherVote => "HIGHER_VOTE",
+                Self::Ended => "ENDED",
             }
         }
         /// Creates an enum from field names used in the ProtoBuf definition.
@@ -171,10 +190,59 @@ pub mod append_reply {
                 "PARTIAL" => Some(Self::Partial),
                 "CONFLICT" => Some(Self::Conflict),
                 "HIGHER_VOTE" => Some(Self::HigherVote),
+                "ENDED" => Some(Self::Ended),
                 _ => None,
             }
         }
     }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct HeartbeatRequest {
+    #[prost(message, optional, tag = "1")]
+    pub append: ::core::option::Option<AppendRequest>,
+    #[prost(message, optional, tag = "2")]
+    pub clock: ::core::option::Option<heartbeat_request::Clock>,
+    /// Asks for `HeartbeatReply.status`.
+    #[prost(bool, tag = "3")]
+    pub wants_status: bool,
+    /// What the sender has learned about other members, and itself, since the previous heartbeat.
+    #[prost(message, repeated, tag = "4")]
+    pub reports: ::prost::alloc::vec::Vec<MemberReport>,
+}
+/// Nested message and enum types in `HeartbeatRequest`.
+pub mod heartbeat_request {
+    /// What the cluster's time was during the previous heartbeat of this stream.
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Clock {
+        /// From the reply to that heartbeat.
+        #[prost(int64, tag = "1")]
+        pub monotonic_ms: i64,
+        /// The cluster's time halfway between request and reply, in milliseconds since 1970.
+        #[prost(uint64, tag = "2")]
+        pub time: u64,
+        #[prost(uint32, tag = "3")]
+        pub round_trip_ms: u32,
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct HeartbeatReply {
+    #[prost(message, optional, tag = "1")]
+    pub append: ::core::option::Option<AppendReply>,
+    /// The receiver's monotonic clock.
+    #[prost(int64, tag = "2")]
+    pub monotonic_ms: i64,
+    #[prost(message, optional, tag = "3")]
+    pub status: ::core::option::Option<NodeStatusReply>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct MemberReport {
+    #[prost(uint64, tag = "1")]
+    pub node: u64,
+    /// The cluster's time when the leader asked for the status, in milliseconds since 1970.
+    #[prost(uint64, tag = "2")]
+    pub time: u64,
+    #[prost(message, optional, tag = "3")]
+    pub status: ::core::option::Option<NodeStatusReply>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct VoteRequest {
@@ -619,7 +687,7 @@ pub mod raft_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// AppendEntries: replicates entries, tells the commit index, proves that the leader is alive.
+        /// One heartbeat, or the first request of a session. Only below format level 8.
         pub async fn append(
             &mut self,
             request: impl tonic::IntoRequest<super::AppendRequest>,
@@ -641,7 +709,10 @@ pub mod raft_client {
                 .insert(GrpcMethod::new("tessera.raft.v1.Raft", "Append"));
             self.inner.unary(req, path, codec).await
         }
-        /// The same for many requests, answered in order.
+        /// AppendEntries: replicates entries and tells the commit index. Requests are answered in order.
+        ///
+        /// From format level 8, the stream stays open for all sessions and also carries what the receiver forwards. It then
+        /// begins with a message that has only a header.
         pub async fn replicate(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::AppendRequest>,
@@ -664,6 +735,31 @@ pub mod raft_client {
             let mut req = request.into_streaming_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("tessera.raft.v1.Raft", "Replicate"));
+            self.inner.streaming(req, path, codec).await
+        }
+        /// Proves that the leader is alive. Each request is answered before the next is sent. From format level 8.
+        pub async fn heartbeat(
+            &mut self,
+            request: impl tonic::IntoStreamingRequest<Message = super::HeartbeatRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::HeartbeatReply>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/tessera.raft.v1.Raft/Heartbeat",
+            );
+            let mut req = request.into_streaming_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("tessera.raft.v1.Raft", "Heartbeat"));
             self.inner.streaming(req, path, codec).await
         }
         /// RequestVote.
@@ -750,7 +846,7 @@ pub mod raft_server {
     /// Generated trait containing gRPC methods that should be implemented for use with RaftServer.
     #[async_trait]
     pub trait Raft: std::marker::Send + std::marker::Sync + 'static {
-        /// AppendEntries: replicates entries, tells the commit index, proves that the leader is alive.
+        /// One heartbeat, or the first request of a session. Only below format level 8.
         async fn append(
             &self,
             request: tonic::Request<super::AppendRequest>,
@@ -761,11 +857,25 @@ pub mod raft_server {
             >
             + std::marker::Send
             + 'static;
-        /// The same for many requests, answered in order.
+        /// AppendEntries: replicates entries and tells the commit index. Requests are answered in order.
+        ///
+        /// From format level 8, the stream stays open for all sessions and also carries what the receiver forwards. It then
+        /// begins with a message that has only a header.
         async fn replicate(
             &self,
             request: tonic::Request<tonic::Streaming<super::AppendRequest>>,
         ) -> std::result::Result<tonic::Response<Self::ReplicateStream>, tonic::Status>;
+        /// Server streaming response type for the Heartbeat method.
+        type HeartbeatStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::HeartbeatReply, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// Proves that the leader is alive. Each request is answered before the next is sent. From format level 8.
+        async fn heartbeat(
+            &self,
+            request: tonic::Request<tonic::Streaming<super::HeartbeatRequest>>,
+        ) -> std::result::Result<tonic::Response<Self::HeartbeatStream>, tonic::Status>;
         /// RequestVote.
         async fn vote(
             &self,
@@ -932,6 +1042,54 @@ pub mod raft_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ReplicateSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/tessera.raft.v1.Raft/Heartbeat" => {
+                    #[allow(non_camel_case_types)]
+                    struct HeartbeatSvc<T: Raft>(pub Arc<T>);
+                    impl<
+                        T: Raft,
+                    > tonic::server::StreamingService<super::HeartbeatRequest>
+                    for HeartbeatSvc<T> {
+                        type Response = super::HeartbeatReply;
+                        type ResponseStream = T::HeartbeatStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<
+                                tonic::Streaming<super::HeartbeatRequest>,
+                            >,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Raft>::heartbeat(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = HeartbeatSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -1230,7 +1388,7 @@ pub mod store_client {
                 .insert(GrpcMethod::new("tessera.raft.v1.Store", "Snapshot"));
             self.inner.client_streaming(req, path, codec).await
         }
-        /// Proposals, read indexes and clock readings for the leader. Answers come in any order.
+        /// Proposals, read indexes and clock readings for the leader. Answers come in any order. Only below format level 8.
         pub async fn forward(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::ForwardRequests>,
@@ -1377,7 +1535,7 @@ pub mod store_server {
             >
             + std::marker::Send
             + 'static;
-        /// Proposals, read indexes and clock readings for the leader. Answers come in any order.
+        /// Proposals, read indexes and clock readings for the leader. Answers come in any order. Only below format level 8.
         async fn forward(
             &self,
             request: tonic::Request<tonic::Streaming<super::ForwardRequests>>,

@@ -29,7 +29,7 @@ use tonic::Status;
 
 use crate::audit_log::RowReader;
 use crate::config::StoreConfig;
-use crate::consensus::context::NodeContext;
+use crate::consensus::context::{Freshness, NodeContext};
 use crate::consensus::divergence_check;
 use crate::consensus::membership::MembershipManager;
 use crate::diagnostics::root_cause;
@@ -292,14 +292,21 @@ impl Store {
     /// Queries every member for its status.
     pub fn cluster_status(&self) -> BoxFuture<'_, Vec<NodeStatus>> {
         // Boxed, so that calling crates do not compile the transport again.
-        Box::pin(self.collect_statuses())
+        Box::pin(self.collect_statuses(Freshness::Current))
     }
 
-    async fn collect_statuses(&self) -> Vec<NodeStatus> {
+    /// Like [`Self::cluster_status`], but does not query members that heartbeats have reported in the last 1.5 seconds.
+    ///
+    /// For periodic monitoring, never for a decision or an answer to an operator.
+    pub fn recent_cluster_status(&self) -> BoxFuture<'_, Vec<NodeStatus>> {
+        Box::pin(self.collect_statuses(Freshness::Recent))
+    }
+
+    async fn collect_statuses(&self, freshness: Freshness) -> Vec<NodeStatus> {
         let metrics = server_metrics(&self.inner.raft);
         let members = metrics.membership_config.membership();
         let (context, polled) = (self.inner.clone(), members.clone());
-        let poll = self.runtime.handle.spawn(async move { context.poll_members(&polled).await });
+        let poll = self.runtime.handle.spawn(async move { context.poll_members(&polled, freshness).await });
         let mut results = poll.await.unwrap_or_default();
         let replies = results.iter().filter_map(|(id, reply)| Some((*id, reply.clone().ok()?))).collect();
         let assessment = Assessment { members, replies };

@@ -17,6 +17,9 @@
 //!   (`format/batch.rs`).
 //! * **Commit notifications get no reply**, or travel with the next entry (`transport/pipeline.rs`). Acknowledgements
 //!   confirm reads, so the transport never makes one up.
+//! * **Streams outlive openraft's sessions** (`transport/link.rs`, `transport/heartbeat.rs`), because they also carry
+//!   forwarded commands, the time and the members' status. `server/replicate.rs` relies on `stream_append` returning one
+//!   result per request, in order.
 //! * **Our timers replace openraft's fixed election timeout and lease** (`consensus/election.rs`, `config.rs`), because
 //!   they follow the round trip and the disk, count ticks and back off. They run the pre-vote, silence a leader without
 //!   a quorum or a working disk, and end a failed leadership transfer.

@@ -2,6 +2,7 @@
 
 mod append;
 mod forward;
+mod replicate;
 
 use std::collections::BTreeMap;
 use std::future::ready;
@@ -216,6 +217,7 @@ fn node_stopping_status(error: &dyn std::error::Error) -> Status {
 impl proto::raft_server::Raft for Arc<Service> {
     async fn append(&self, request: Request<proto::AppendRequest>) -> RpcResult<proto::AppendReply> {
         let (sender, request) = self.authenticate(request)?;
+        self.context.count_old_call();
         self.handle_append(sender, request).await.map(Response::new)
     }
 
@@ -226,7 +228,21 @@ impl proto::raft_server::Raft for Arc<Service> {
         request: Request<Streaming<proto::AppendRequest>>,
     ) -> RpcResult<Self::ReplicateStream> {
         let (sender, requests) = self.authenticate(request)?;
-        Ok(Response::new(Box::pin(self.clone().handle_append_stream(sender, requests))))
+        Ok(Response::new(Box::pin(replicate::reply_stream(self.clone(), sender, requests))))
+    }
+
+    type HeartbeatStream = Replies<proto::HeartbeatReply>;
+
+    async fn heartbeat(
+        &self,
+        request: Request<Streaming<proto::HeartbeatRequest>>,
+    ) -> RpcResult<Self::HeartbeatStream> {
+        let (sender, requests) = self.authenticate(request)?;
+        let service = self.clone();
+        Ok(Response::new(Box::pin(requests.then(move |request| {
+            let service = service.clone();
+            async move { service.handle_heartbeat(sender, request?).await }
+        }))))
     }
 
     async fn vote(&self, request: Request<proto::VoteRequest>) -> RpcResult<proto::VoteReply> {

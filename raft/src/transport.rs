@@ -4,13 +4,24 @@
 //! its target, so a node that takes over another's address cannot vote in its place. The server accepts only names from
 //! this cluster, and takes the sender's ID from the certificate rather than the message.
 //!
+//! A leader keeps two streams open to each follower. The `link` carries entries, forwarded requests and the replies to
+//! both. Heartbeats have their own, so that they overtake entries, and also carry the time and the members' status.
+//!
+//! Below format level 8, a peer may run the previous release. Heartbeats are then single `Append` calls, each series of
+//! entries has its own stream, and followers open a `Forward` stream. Only the caller looks at the level
+//! (`Peers::shares_streams`): every node answers both ways, so the nodes need not switch at the same moment.
+//!
 //! After a change to `raft/proto/raft.proto`, run `cargo run -p tessera-raft-codegen --features generate` and commit
 //! the result.
 
 pub(crate) mod client;
 mod dialer;
 pub(crate) mod forward_client;
+mod heartbeat;
 pub(crate) mod join_queue;
+pub(crate) mod link;
+pub(crate) mod local_node;
+mod member_reports;
 mod pipeline;
 pub(crate) mod protobuf;
 mod raft_network;
@@ -25,6 +36,7 @@ use crate::format::ids::log_id;
 use crate::format::type_config::{LogId, NodeId, Vote};
 use crate::proto;
 
+pub(crate) use pipeline::MAX_IN_FLIGHT_REQUESTS;
 pub(crate) use raft_network::Network;
 #[cfg(test)]
 pub(crate) use raft_network::{disown_vote, withhold_membership};
@@ -32,6 +44,10 @@ pub(crate) use raft_network::{disown_vote, withhold_membership};
 /// Maximum message size in bytes. Append requests are capped at 256 KiB and batches at 128 KiB, unless a single entry
 /// or command is larger.
 pub(crate) const MAX_MESSAGE_BYTES: usize = 16 * 1024 * 1024;
+/// Size limit for the forwarded requests, or their replies, in one message. A single larger one is still sent.
+pub(crate) const FORWARDED_BYTES_MAX: usize = 256 * 1024;
+/// Maximum number of forwarded requests, or their replies, in one message.
+pub(crate) const FORWARDED_ITEMS_MAX: usize = 1024;
 /// Per-stream flow control window. Must be large enough to send a batch without waiting for the receiver.
 pub(crate) const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
 /// Per-connection flow control window.

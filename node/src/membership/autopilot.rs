@@ -197,8 +197,11 @@ impl Members {
 impl Node {
     /// Returns the members, querying each for its status with a one-second timeout.
     pub async fn members(&self) -> Members {
+        self.describe_members(self.store().cluster_status().await).await
+    }
+
+    pub(crate) async fn describe_members(&self, statuses: Vec<NodeStatus>) -> Members {
         let record = nodes(&*self.store().view());
-        let statuses = self.store().cluster_status().await;
         let (voters, live) = voter_and_live_ids(&statuses);
         let (missing_voters, voters_file_error) = match DeclaredVoters::read(self).await {
             Ok(declared) => (declared.missing_voters(&statuses), None),

@@ -1,6 +1,6 @@
 //! Polls the other members, publishes voter metrics, and logs once when a peer becomes unreachable or reachable again.
 //!
-//! The polls also tell every peer this node's current IP address.
+//! Heartbeats answer most polls. The others also tell every peer this node's current IP address.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -38,7 +38,7 @@ pub(crate) async fn run(node: Node) {
     loop {
         // A slow peer must not stretch the interval: a follower measures its lag by what the other peers have applied.
         let next_poll = tokio::time::sleep(POLL_INTERVAL);
-        let members = node.members().await;
+        let members = node.describe_members(node.store().recent_cluster_status().await).await;
         failures.retain(|id, _| members.names.contains_key(id));
         for (NodeStatus { id, raft_addr: address, reachable, error, .. }, _) in &members.nodes {
             let name = members.name(*id);

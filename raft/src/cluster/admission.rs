@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tessera_core::secret::SecretText;
@@ -59,6 +60,13 @@ impl Store {
     #[must_use]
     pub fn is_claimed_by_other_cluster(&self) -> bool {
         self.inner.identity.is_claimed()
+    }
+
+    /// Returns how many messages peers have sent in the ways that format level 8 replaces, for tests of an upgrade.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn old_calls_received(&self) -> u64 {
+        self.inner.old_calls.load(Ordering::Relaxed)
     }
 
     /// Returns the addresses that this node advertises.

@@ -78,8 +78,8 @@ async fn stop_without_audit_log_writer(context: Arc<NodeContext>) {
     let _ = context.raft.shutdown().await;
 }
 
-/// Maintains the cluster time. Followers poll the leader, and the leader tracks the members' wall clocks.
-/// Synchronizes every second, and immediately after a leader change.
+/// Maintains the cluster time. A follower asks the leader unless heartbeats bring the time, and the leader tracks the
+/// members' wall clocks. Synchronizes every second, and immediately after a leader change.
 async fn clock_loop(context: Arc<NodeContext>, no_rewind_until: Instant) {
     let mut metrics = context.raft.watch_server();
     loop {
@@ -92,6 +92,9 @@ async fn clock_loop(context: Arc<NodeContext>, no_rewind_until: Instant) {
                 if context.clock.leader_tick(&voters, StateRead::time(&*context.published_state.state())) {
                     rewind_state_time(&context, no_rewind_until).await;
                 }
+            }
+            Leader::Remote(id, _) if context.clock.has_recent_time_from(*id) => {
+                context.forwarder.leader_changed(Some(*id));
             }
             Leader::Remote(id, info) => {
                 context.forwarder.leader_changed(Some(*id));

@@ -4,6 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use arc_swap::ArcSwap;
 use openraft::storage::RaftLogStorage;
@@ -197,6 +198,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
         timers: Arc::new(ElectionTimers::new()),
         join_requests: Mutex::new(Some(join_requests)),
         counters: CommitCounters::default(),
+        old_calls: AtomicU64::default(),
         announcement: ArcSwap::default(),
         identity: disk.identity,
         audit_log: disk.audit_log,
@@ -218,6 +220,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
         local_read_indexes,
         forwarder,
     });
+    context.peers.set_local_node(Arc::<NodeContext>::downgrade(&context));
     start_tasks(&context);
     spawn_critical(&context.raft, server::serve(context.clone(), listener));
     Ok(context)

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
@@ -72,6 +72,8 @@ pub(crate) struct NodeContext {
     pub(crate) divergence: DivergenceChecker,
     pub(crate) forwarder: Arc<Forwarder>,
     pub(crate) counters: CommitCounters,
+    /// The messages that peers have sent in the ways that format level 8 replaces.
+    pub(crate) old_calls: AtomicU64,
     /// Opaque application data included in status replies.
     pub(crate) announcement: ArcSwap<String>,
 }
@@ -86,17 +88,36 @@ pub(crate) struct CommitCounters {
     pub(crate) latency: Latency,
 }
 
+/// How old a member's status may be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Freshness {
+    /// The member is asked now.
+    Current,
+    /// What heartbeats have just reported is enough.
+    Recent,
+}
+
 impl NodeContext {
-    /// Asks all members for their status. Must be called on the Raft runtime.
+    pub(crate) fn count_old_call(&self) {
+        self.old_calls.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Collects the status of all members. Must be called on the Raft runtime.
     pub(crate) async fn poll_members(
         &self,
         members: &Membership,
+        freshness: Freshness,
     ) -> BTreeMap<NodeId, Result<proto::NodeStatusReply, Status>> {
         let mut requests = Vec::new();
         for (&id, member) in members.nodes() {
             requests.push(async move {
                 if id == self.node {
                     return (id, Ok(self.status_reply()));
+                }
+                if freshness == Freshness::Recent
+                    && let Some(reply) = self.peers.reports.recent_status(id, self.clock.now())
+                {
+                    return (id, Ok(reply));
                 }
                 let reply = timeout(STATUS_TIMEOUT, self.peers.node_status(id, &member.raft_addr)).await;
                 (id, reply.unwrap_or_else(|_| Err(Status::deadline_exceeded("timed out"))))

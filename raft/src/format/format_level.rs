@@ -20,6 +20,9 @@ pub(crate) const TIME_REWIND_LEVEL: u32 = 3;
 /// The format level that introduced compressed log entries.
 pub(crate) const COMPRESSION_LEVEL: u32 = 7;
 
+/// The format level from which everything between a leader and a follower travels on two long-lived streams.
+pub(crate) const STREAMS_LEVEL: u32 = 8;
+
 /// The level of a state that has no level record.
 pub const FIRST_LEVEL: u32 = 1;
 

@@ -14,7 +14,7 @@ use std::time::Duration;
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 
-use crate::consensus::context::NodeContext;
+use crate::consensus::context::{Freshness, NodeContext};
 use crate::integrity::member_assessment::{Agreement, Assessment};
 use crate::replica::raft_handle::server_metrics;
 use crate::storage::wal::sync_dir;
@@ -74,7 +74,7 @@ async fn wait_until_outvoted(context: &NodeContext) -> u64 {
         }
         let stored = server_metrics(&context.raft).membership_config;
         let members = stored.membership();
-        let replies = context.poll_members(members).await.into_iter();
+        let replies = context.poll_members(members, Freshness::Current).await.into_iter();
         let replies = replies.filter_map(|(id, reply)| Some((id, reply.ok()?))).collect();
         if let Agreement::Outvoted(index) = (Assessment { members, replies }).agreement(context.node) {
             return index;

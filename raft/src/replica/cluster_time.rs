@@ -23,6 +23,8 @@ use crate::format::type_config::NodeId;
 const MAX_READINGS: usize = 8;
 /// The leader's time is assumed to have jumped if two readings differ by more than this plus their round-trip error.
 const LEADER_STEP_MS: i64 = 150;
+/// Heartbeats bring the leader's time once a second. A follower asks for it if its last reading is older than this.
+const RECENT_READING_MS: i64 = 1500;
 /// Wall clock readings older than this are ignored.
 const MAX_READING_AGE_MS: i64 = 10_000;
 /// The leader makes no correction while the cluster time is within this distance of the median.
@@ -164,7 +166,8 @@ impl Clock {
         self.time_at(monotonic_ms())
     }
 
-    fn time_at(&self, now_ms: i64) -> UnixMillis {
+    /// Returns the cluster time at a reading of [`monotonic_ms`].
+    pub(crate) fn time_at(&self, now_ms: i64) -> UnixMillis {
         let time = now_ms.saturating_add(self.offset_ms.load(Ordering::Relaxed));
         UnixMillis(u64::try_from(time).unwrap_or_default())
     }
@@ -186,6 +189,14 @@ impl Clock {
             self.offset_ms.store(best.offset_ms, Ordering::Relaxed);
         }
         self.mark_synced();
+    }
+
+    /// Returns true if there is no need to ask `leader` for the time.
+    pub(crate) fn has_recent_time_from(&self, leader: NodeId) -> bool {
+        let sync = self.sync_state.lock();
+        let is_recent =
+            |reading: &ClockReading| monotonic_ms().saturating_sub(reading.at) < RECENT_READING_MS;
+        sync.leader == Some(leader) && sync.readings.back().is_some_and(is_recent)
     }
 
     /// Records a peer's wall clock. 0 is an unset field, which must not pull the median back to 1970.
@@ -529,6 +540,15 @@ mod tests {
         clock.record_leader_time(2, 1000, 1002, u64::try_from(1001 + TRUE_OFFSET).unwrap());
         clock.record_leader_time(2, 2000, 2400, u64::try_from(2350 + TRUE_OFFSET).unwrap());
         assert_eq!(clock.time_at(3000), time(3000 + TRUE_OFFSET));
+    }
+
+    #[test]
+    fn follower_asks_for_the_time_without_a_recent_reading_from_this_leader() {
+        let (clock, now_ms) = (Clock::new(1), monotonic_ms());
+        clock.record_leader_time(2, now_ms - RECENT_READING_MS, now_ms - RECENT_READING_MS, 1);
+        assert!(!clock.has_recent_time_from(2));
+        clock.record_leader_time(2, now_ms + MINUTE, now_ms + MINUTE, 1);
+        assert_eq!([2, 3].map(|leader| clock.has_recent_time_from(leader)), [true, false]);
     }
 
     #[test]

@@ -1,18 +1,15 @@
-//! Receives entries and heartbeats from the leader.
+//! Checks and answers the leader's requests, and receives its heartbeats.
 
-use std::future::ready;
-use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use futures::{Stream, StreamExt as _};
 use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
-use tonic::{Status, Streaming};
+use tonic::Status;
 
 use super::{Service, node_stopping_status};
 use crate::format::type_config::{NodeId, TypeConfig};
 use crate::proto;
-use crate::replica::cluster_time::wall_clock;
-use crate::transport::protobuf;
+use crate::replica::cluster_time::{monotonic_ms, wall_clock};
+use crate::transport::{protobuf, required};
 
 impl Service {
     pub(super) async fn handle_append(
@@ -29,30 +26,30 @@ impl Service {
         Ok(self.append_reply(&result.map_err(|error| node_stopping_status(&error))?))
     }
 
-    /// Passes requests to Raft as they arrive, so that one sync covers all that arrived during the previous one.
-    ///
-    /// An invalid request ends the stream. The leader then repeats it as a single call, and learns the reason.
-    pub(super) fn handle_append_stream(
-        self: Arc<Self>,
+    pub(super) async fn handle_heartbeat(
+        &self,
         sender: NodeId,
-        requests: Streaming<proto::AppendRequest>,
-    ) -> impl Stream<Item = Result<proto::AppendReply, Status>> {
-        let (notice_flags, is_notice) = mpsc::channel();
-        let service = self.clone();
-        let requests = tokio_stream::StreamExt::map_while(requests, move |request| {
-            let request = request.ok()?;
-            notice_flags.send(request.is_notice).ok()?;
-            service.accept_append(sender, request).ok()
-        });
-        // Raft returns one result per request, in order.
-        let results = self.context.raft.stream_append(requests).boxed();
-        results
-            .filter(move |_| ready(is_notice.try_recv() == Ok(false)))
-            .map(move |result| Ok(self.append_reply(&result.map_err(|error| node_stopping_status(&error))?)))
+        request: proto::HeartbeatRequest,
+    ) -> Result<proto::HeartbeatReply, Status> {
+        let append = self.handle_append(sender, required(request.append, "append request")?).await?;
+        // A deposed leader has no say on the time.
+        if append.result() != proto::append_reply::Result::HigherVote {
+            if let Some(clock) = request.clock {
+                let round_trip_ms = i64::from(clock.round_trip_ms);
+                let sent_at = clock.monotonic_ms.saturating_sub(round_trip_ms / 2);
+                let received_at = sent_at.saturating_add(round_trip_ms);
+                self.context.clock.record_leader_time(sender, sent_at, received_at, clock.time);
+            }
+            for report in request.reports {
+                self.context.peers.reports.record(report);
+            }
+        }
+        let status = request.wants_status.then(|| self.context.status_reply());
+        Ok(proto::HeartbeatReply { append: Some(append), monotonic_ms: monotonic_ms(), status })
     }
 
     /// Validates a request and records the contact with the leader.
-    fn accept_append(
+    pub(super) fn accept_append(
         &self,
         sender: NodeId,
         mut request: proto::AppendRequest,
@@ -71,7 +68,7 @@ impl Service {
         Ok(request)
     }
 
-    fn append_reply(&self, result: &AppendResult<TypeConfig>) -> proto::AppendReply {
+    pub(super) fn append_reply(&self, result: &AppendResult<TypeConfig>) -> proto::AppendReply {
         // Record the contact again, because the leader may have been waiting for a slow disk.
         if !matches!(result, Err(AppendError::HigherVote(_))) {
             self.context.timers.record_leader_contact();

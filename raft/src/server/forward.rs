@@ -1,4 +1,4 @@
-//! The leader's side of the forwarding stream; see [`crate::transport::forward_client`].
+//! Answers what followers forward to the leader; see [`crate::transport::forward_client`].
 
 use std::sync::Arc;
 
@@ -14,21 +14,30 @@ use crate::proto;
 use crate::proto::forward_reply::Reply;
 use crate::proto::forward_request::Request;
 use crate::replica::batcher::{NOT_LEADER, Responder};
-use crate::transport::forward_client::{MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES};
+use crate::transport::link::{OUTCOME_QUEUE_CAPACITY, take_outcomes};
+use crate::transport::local_node::LocalNode;
 
-/// Maximum number of responses buffered per peer.
-const REPLY_QUEUE_CAPACITY: usize = 16 * 1024;
+impl LocalNode for NodeContext {
+    fn answer_forwarded(&self, request: proto::ForwardRequest, replies: mpsc::Sender<proto::ForwardReply>) {
+        handle(self, request, replies);
+    }
 
-/// Handles `first` and all later requests, and returns a stream of batched responses.
+    fn status(&self) -> proto::NodeStatusReply {
+        self.status_reply()
+    }
+}
+
+/// Serves a `Forward` stream: handles `first` and all later requests, and returns a stream of batched responses.
 pub(super) fn reply_stream(
     context: Arc<NodeContext>,
     first: Vec<proto::ForwardRequest>,
     mut incoming: Streaming<proto::ForwardRequests>,
 ) -> impl Stream<Item = proto::ForwardReplies> + Send + use<> {
-    let (replies, queue) = mpsc::channel(REPLY_QUEUE_CAPACITY);
+    let (replies, queue) = mpsc::channel(OUTCOME_QUEUE_CAPACITY);
     tokio::spawn(async move {
         let mut requests = first;
         loop {
+            context.count_old_call();
             for request in requests {
                 handle(&context, request, replies.clone());
             }
@@ -39,22 +48,8 @@ pub(super) fn reply_stream(
     });
     stream::unfold(queue, async |mut queue| {
         let first = queue.recv().await?;
-        let mut bytes = reply_size(&first);
-        let mut replies = vec![first];
-        while bytes < MESSAGE_BYTES && replies.len() < MAX_ITEMS_PER_MESSAGE {
-            let Ok(next) = queue.try_recv() else { break };
-            bytes += reply_size(&next);
-            replies.push(next);
-        }
-        Some((proto::ForwardReplies { replies }, queue))
+        Some((proto::ForwardReplies { replies: take_outcomes(Some(first), &mut queue) }, queue))
     })
-}
-
-fn reply_size(reply: &proto::ForwardReply) -> usize {
-    match &reply.reply {
-        Some(Reply::Result(bytes)) => bytes.len() + 16,
-        _ => 16,
-    }
 }
 
 fn handle(context: &NodeContext, request: proto::ForwardRequest, replies: mpsc::Sender<proto::ForwardReply>) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use futures::TryFutureExt as _;
@@ -16,11 +16,14 @@ use tonic::{Code, Status};
 use tower::{BoxError, service_fn};
 
 use super::dialer::{Dialer, Route};
+use super::link::{Link, LinkSlot};
+use super::local_node::LocalNode;
+use super::member_reports::MemberReports;
 use super::pipeline::SentRequest;
 use super::rollbacks::Rollbacks;
 use super::{CONNECTION_WINDOW, KEEP_ALIVE, MAX_MESSAGE_BYTES, STREAM_WINDOW, protobuf, required};
 use crate::config::StoreConfig;
-use crate::format::format_level::VERSION;
+use crate::format::format_level::{STREAMS_LEVEL, VERSION};
 use crate::format::type_config::{LogId, Member, NodeId, TypeConfig};
 use crate::proto;
 use crate::proto::raft_client::RaftClient;
@@ -32,10 +35,11 @@ use crate::replica::readiness::Health;
 use crate::storage::identity_file::NodeIdentity;
 
 /// Two separate connections to a peer, so that heartbeats do not queue behind snapshot frames.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(super) struct PeerChannels {
     pub(super) raft: RaftClient<Channel>,
     pub(super) store: StoreClient<Channel>,
+    link: Arc<LinkSlot>,
 }
 
 /// Connection pool and RPC client for all peers.
@@ -46,12 +50,15 @@ pub(crate) struct Peers {
     pub(crate) dialer: Arc<Dialer>,
     node_identity: Arc<NodeIdentity>,
     /// The cluster clock. Wall clock readings from peer responses are recorded in it.
-    clock: Arc<Clock>,
+    pub(super) clock: Arc<Clock>,
     health: Arc<Health>,
     /// While true, this node sends no entries and no heartbeats.
     paused: watch::Sender<bool>,
     /// Set after Raft starts, because the transport must be created first.
     backlog: OnceLock<Backlog>,
+    /// Set once the node has started, for the same reason.
+    local_node: OnceLock<Weak<dyn LocalNode>>,
+    pub(crate) reports: MemberReports,
     pub(crate) rollbacks: Rollbacks,
     /// Set when a transfer fails, until [`crate::integrity::snapshot_check`] has verified or rebuilt the file.
     pub(crate) is_snapshot_suspect: AtomicBool,
@@ -74,6 +81,8 @@ impl Peers {
             supported_level: config.format_level,
             last_rejections: Mutex::default(),
             backlog: OnceLock::new(),
+            local_node: OnceLock::new(),
+            reports: MemberReports::default(),
             rollbacks: Rollbacks::default(),
             is_snapshot_suspect: AtomicBool::new(false),
             channels: Mutex::default(),
@@ -84,6 +93,31 @@ impl Peers {
     pub(crate) fn set_backlog(&self, backlog: Backlog) {
         // Setting the backlog cannot fail, because this method is called only once per node.
         let _ = self.backlog.set(backlog);
+    }
+
+    pub(crate) fn set_local_node(&self, node: Weak<dyn LocalNode>) {
+        // Setting the node cannot fail, because this method is called only once.
+        let _ = self.local_node.set(node);
+    }
+
+    /// Returns `None` while the node starts or stops.
+    pub(super) fn local_node(&self) -> Option<Arc<dyn LocalNode>> {
+        self.local_node.get()?.upgrade()
+    }
+
+    /// Returns true if every member is known to take heartbeats and forwarded requests on the leader's streams.
+    pub(super) fn shares_streams(&self) -> bool {
+        self.health.format_level() >= STREAMS_LEVEL
+    }
+
+    /// Returns the link to a peer, and opens it if necessary. Returns `None` unless [`Self::shares_streams`].
+    pub(super) fn link(&self, target: NodeId, channels: &PeerChannels) -> Option<Arc<Link>> {
+        let node = self.local_node.get().filter(|_| self.shares_streams())?;
+        Some(
+            channels
+                .link
+                .get_or_open(|| Link::open(channels.raft.clone(), self.header(target), node.clone())),
+        )
     }
 
     /// Returns true if commands are queued for the next entry.
@@ -176,6 +210,7 @@ impl Peers {
             store: StoreClient::new(open(route)?)
                 .max_decoding_message_size(MAX_MESSAGE_BYTES)
                 .max_encoding_message_size(MAX_MESSAGE_BYTES),
+            link: Arc::default(),
         };
         channels.insert(target, (address.to_owned(), peer.clone()));
         Ok(peer)
@@ -241,7 +276,10 @@ impl Peers {
     ) -> Result<proto::NodeStatusReply, Status> {
         let raft_addr = self.dialer.own_address.clone();
         let request = proto::NodeStatusRequest { header: Some(self.header(target)), raft_addr };
+        // A call that is cancelled counts as failed.
+        self.reports.forget_direct_contact(target);
         let reply = self.store_client(target, address)?.node_status(request).await?.into_inner();
+        self.reports.record_direct_contact(target);
         self.health.record_applied_by_peer(reply.applied_index);
         Ok(reply)
     }

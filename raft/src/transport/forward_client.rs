@@ -1,11 +1,12 @@
 //! Forwards proposals, read index requests and clock queries to the leader.
 //!
-//! Each node lazily opens one stream to the leader. Requests are batched under load, because HTTP/2 overhead is per
-//! message. If the stream breaks or the leader changes, all pending requests resolve to `Unknown`.
+//! Requests travel on the leader's link (see [`super::link`]). Below format level 8, the follower lazily opens a stream
+//! of its own instead. Requests are batched under load, because HTTP/2 overhead is per message. If the stream breaks or
+//! the leader changes, all pending requests resolve to `Unknown`.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
@@ -18,7 +19,8 @@ use tokio::time::timeout;
 use tonic::{Status, Streaming};
 
 use super::client::Peers;
-use crate::concurrency::coalescing_queue::{PushError, Writer, queue};
+use super::{FORWARDED_BYTES_MAX, FORWARDED_ITEMS_MAX};
+use crate::concurrency::coalescing_queue::{PushError, Reader, Writer, queue};
 use crate::format::codec;
 use crate::format::type_config::{Member, NodeId};
 use crate::proto;
@@ -27,10 +29,6 @@ use crate::proto::forward_request::Request;
 use crate::replica::batcher::{BatchOutcome, NOT_LEADER};
 
 const QUEUE_CAPACITY: usize = 4096;
-/// Size limit for a batch of requests or responses.
-pub(crate) const MESSAGE_BYTES: usize = 256 * 1024;
-/// Maximum number of requests or responses in one batch.
-pub(crate) const MAX_ITEMS_PER_MESSAGE: usize = 1024;
 const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
 
 fn request_size(request: &proto::ForwardRequest) -> usize {
@@ -52,6 +50,11 @@ struct LeaderLink {
 }
 
 impl LeaderLink {
+    fn new(leader: NodeId, requests: Writer<proto::ForwardRequest>) -> Arc<Self> {
+        let pending = Mutex::new(Some(PendingReplies::new()));
+        Arc::new(Self { leader, requests, pending, next_id: AtomicU64::new(1) })
+    }
+
     async fn request(&self, request: Request) -> Reply {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let (sender, receiver) = oneshot::channel();
@@ -87,26 +90,55 @@ impl LeaderLink {
         self.pending.lock().is_none()
     }
 
-    async fn read_replies(self: Arc<Self>, mut replies: Streaming<proto::ForwardReplies>) {
-        while let Ok(Some(message)) = replies.message().await {
-            for reply in message.replies {
-                if let Some(sender) = self.take_reply_sender(reply.id) {
-                    // The caller may have stopped waiting for the result.
-                    let _ = sender.send(reply.reply.unwrap_or(Reply::Unknown(true)));
-                }
-            }
-            if self.is_closed() {
-                return;
+    fn deliver(&self, replies: Vec<proto::ForwardReply>) {
+        for reply in replies {
+            if let Some(sender) = self.take_reply_sender(reply.id) {
+                // The caller may have stopped waiting for the result.
+                let _ = sender.send(reply.reply.unwrap_or(Reply::Unknown(true)));
             }
         }
-        self.close();
     }
 }
 
-/// Maintains the forwarding stream to the current leader.
+fn take_requests(queued: &Reader<proto::ForwardRequest>) -> Vec<proto::ForwardRequest> {
+    queued.take(FORWARDED_ITEMS_MAX, FORWARDED_BYTES_MAX, request_size)
+}
+
+/// The requests for one link that a leader has opened. Dropping it resolves those that are pending to `Unknown`.
+pub(crate) struct Outbox {
+    link: Arc<LeaderLink>,
+    queued: Reader<proto::ForwardRequest>,
+}
+
+impl Outbox {
+    pub(crate) async fn wait_non_empty(&self) {
+        // The queue cannot close, because `self.link` owns its writer.
+        self.queued.wait_non_empty().await;
+    }
+
+    /// Dequeues as many requests as fit into a message.
+    pub(crate) fn take(&self) -> Vec<proto::ForwardRequest> {
+        take_requests(&self.queued)
+    }
+
+    pub(crate) fn deliver(&self, replies: Vec<proto::ForwardReply>) {
+        self.link.deliver(replies);
+    }
+}
+
+impl Drop for Outbox {
+    fn drop(&mut self) {
+        self.link.close();
+    }
+}
+
+/// Finds the stream to the current leader.
 pub(crate) struct Forwarder {
     peers: Arc<Peers>,
     runtime: Handle,
+    /// The links that leaders and candidates have opened to this node, the newest last.
+    accepted: Mutex<Vec<Arc<LeaderLink>>>,
+    /// The stream that this node has opened, below format level 8.
     link: ArcSwapOption<LeaderLink>,
     open_lock: tokio::sync::Mutex<()>,
     pub(crate) counters: ForwardCounters,
@@ -125,10 +157,23 @@ impl Forwarder {
         Self {
             peers,
             runtime,
+            accepted: Mutex::default(),
             link: ArcSwapOption::empty(),
             open_lock: tokio::sync::Mutex::default(),
             counters: ForwardCounters::default(),
         }
+    }
+
+    /// Sends further requests for `leader` on the link that it has just opened.
+    pub(crate) fn accept_link(&self, leader: NodeId) -> Outbox {
+        let (requests, queued) = queue(QUEUE_CAPACITY);
+        let link = LeaderLink::new(leader, requests);
+        let mut accepted = self.accepted.lock();
+        accepted.retain(|link| !link.is_closed());
+        accepted.push(link.clone());
+        // Pending requests keep this node's own stream open until they have their replies.
+        self.link.store(None);
+        Outbox { link, queued }
     }
 
     /// Asks the leader to commit an encoded command.
@@ -165,6 +210,8 @@ impl Forwarder {
     async fn request(&self, leader: NodeId, info: &Member, request: Request) -> Reply {
         let link = match self.current_link(leader) {
             Some(link) => Ok(link),
+            // The leader opens its link after the next heartbeat.
+            None if self.peers.shares_streams() => return NOT_LEADER,
             None => Box::pin(self.new_link(leader, info)).await,
         };
         match link {
@@ -176,8 +223,14 @@ impl Forwarder {
         }
     }
 
-    /// Closes the stream if it is connected to a node other than `leader`.
+    /// Resolves the requests that wait for a node other than `leader`.
     pub(crate) fn leader_changed(&self, leader: Option<NodeId>) {
+        // These links stay open, because their nodes use them again if they win another election.
+        for link in self.accepted.lock().iter().filter(|link| Some(link.leader) != leader) {
+            if let Some(pending) = link.pending.lock().as_mut() {
+                pending.clear();
+            }
+        }
         if let Some(link) = self.link.load_full()
             && Some(link.leader) != leader
         {
@@ -186,7 +239,9 @@ impl Forwarder {
     }
 
     fn current_link(&self, leader: NodeId) -> Option<Arc<LeaderLink>> {
-        self.link.load_full().filter(|link| link.leader == leader && !link.is_closed())
+        let is_usable = |link: &Arc<LeaderLink>| link.leader == leader && !link.is_closed();
+        let accepted = self.accepted.lock().iter().rev().find(|link| is_usable(link)).cloned();
+        accepted.or_else(|| self.link.load_full().filter(is_usable))
     }
 
     async fn new_link(&self, leader: NodeId, member: &Member) -> Result<Arc<LeaderLink>, Status> {
@@ -212,20 +267,26 @@ async fn open(peers: &Peers, leader: NodeId, address: &str) -> Result<Arc<Leader
     let (requests, queued) = queue(QUEUE_CAPACITY);
     let header = peers.header(leader);
     let messages = stream::unfold(queued, async |queued| {
-        let requests = queued
-            .wait_non_empty()
-            .await
-            .then(|| queued.take(MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES, request_size))?;
+        let requests = queued.wait_non_empty().await.then(|| take_requests(&queued))?;
         Some((proto::ForwardRequests { header: None, requests }, queued))
     });
     let first = proto::ForwardRequests { header: Some(header), requests: Vec::new() };
     let outgoing = futures::StreamExt::chain(stream::once(std::future::ready(first)), messages);
     // No request can be queued until the leader accepts the stream, so a failure here means that nothing was proposed.
     let replies = peers.store_client(leader, address)?.forward(outgoing).await?.into_inner();
-    let pending = Mutex::new(Some(PendingReplies::new()));
-    let link = Arc::new(LeaderLink { leader, requests, pending, next_id: AtomicU64::new(1) });
-    tokio::spawn(link.clone().read_replies(replies));
+    let link = LeaderLink::new(leader, requests);
+    tokio::spawn(read_replies(Arc::downgrade(&link), replies));
     Ok(link)
+}
+
+/// The reference is weak, so that the stream ends when nobody uses it any more.
+async fn read_replies(link: Weak<LeaderLink>, mut replies: Streaming<proto::ForwardReplies>) {
+    loop {
+        let message = replies.message().await;
+        let Some(link) = link.upgrade() else { return };
+        let Ok(Some(message)) = message else { return link.close() };
+        link.deliver(message.replies);
+    }
 }
 
 #[cfg(test)]
@@ -234,8 +295,8 @@ mod tests {
 
     #[tokio::test]
     async fn cancelled_requests_do_not_accumulate() {
-        let ((requests, _queued), pending) = (queue(9), Mutex::new(Some(PendingReplies::new())));
-        let link = LeaderLink { leader: 1, requests, pending, next_id: AtomicU64::new(1) };
+        let (requests, _queued) = queue(9);
+        let link = LeaderLink::new(1, requests);
         for _ in 0..3 {
             assert!(timeout(Duration::ZERO, link.request(Request::Clock(true))).await.is_err());
         }

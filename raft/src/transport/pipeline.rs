@@ -1,6 +1,6 @@
-//! The leader's end of a replication stream, which sends entries without waiting for replies.
+//! The leader's end of a replication session, which sends entries without waiting for replies.
 //!
-//! Requests without entries only announce a commit, and get no reply. Heartbeats never pass through here.
+//! A notice only announces a commit, and gets no reply. Heartbeats never pass through here.
 
 #[cfg(test)]
 mod tests;
@@ -13,7 +13,6 @@ use futures::stream::BoxStream;
 use prost::Message as _;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
-use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::Status;
 
 use crate::proto;
@@ -26,7 +25,7 @@ pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// While entries follow each other within this time, a commit is announced with the next entry.
 const PIGGYBACK_WINDOW: Duration = Duration::from_millis(10);
 /// Leaves room for a follower that is twice as far away as the quorum.
-const MAX_IN_FLIGHT_REQUESTS: usize = 2 * IN_FLIGHT_MAX as usize;
+pub(crate) const MAX_IN_FLIGHT_REQUESTS: usize = 2 * IN_FLIGHT_MAX as usize;
 
 /// Metadata for a request that is awaiting its response.
 #[derive(Clone, Copy)]
@@ -54,10 +53,10 @@ impl SentRequest {
     }
 }
 
-pub(super) type Requests = UnboundedReceiverStream<proto::AppendRequest>;
 type Replies = BoxStream<'static, Result<proto::AppendReply, Status>>;
 
 pub(super) struct Pipeline {
+    session: u64,
     requests: mpsc::UnboundedSender<proto::AppendRequest>,
     replies: Replies,
     in_flight: VecDeque<SentRequest>,
@@ -65,10 +64,13 @@ pub(super) struct Pipeline {
 }
 
 impl Pipeline {
-    pub(super) fn new(open: impl FnOnce(Requests) -> Replies) -> Self {
-        let (requests, queue) = mpsc::unbounded_channel();
-        let replies = open(UnboundedReceiverStream::new(queue));
-        Self { requests, replies, in_flight: VecDeque::new(), last_entry_at: Instant::now() }
+    /// `replies` must have only the replies of this `session`.
+    pub(super) fn new(
+        session: u64,
+        requests: mpsc::UnboundedSender<proto::AppendRequest>,
+        replies: Replies,
+    ) -> Self {
+        Self { session, requests, replies, in_flight: VecDeque::new(), last_entry_at: Instant::now() }
     }
 
     pub(super) fn has_room(&self) -> bool {
@@ -82,8 +84,7 @@ impl Pipeline {
 
     /// `has_more` says that commands are queued for another entry.
     pub(super) fn send(&mut self, request: proto::AppendRequest, has_more: bool) {
-        let is_notice = request.entries.is_empty();
-        if !is_notice {
+        if !request.is_notice {
             let sent = SentRequest::new(&request);
             self.last_entry_at = sent.at;
             self.in_flight.push_back(sent);
@@ -91,7 +92,7 @@ impl Pipeline {
             return;
         }
         // If the stream has closed, `next_reply` reports it.
-        let _ = self.requests.send(proto::AppendRequest { is_notice, ..request });
+        let _ = self.requests.send(proto::AppendRequest { session: self.session, ..request });
     }
 
     /// Returns the next reply and the request that it answers. Cancel safe.

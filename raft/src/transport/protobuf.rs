@@ -96,11 +96,9 @@ pub(crate) fn append_reply_to_proto(reply: &AppendResult<TypeConfig>) -> proto::
     };
     proto::AppendReply {
         result: result.into(),
-        matching: None,
         vote: vote.map(Into::into),
-        wall_clock: 0,
         takes_streams: true,
-        sync_us: 0,
+        ..proto::AppendReply::default()
     }
 }
 
@@ -118,6 +116,7 @@ pub(crate) fn append_reply_from_proto(
             Ok(Err(AppendError::Conflict { log_id: required(previous, "previous entry")?, hint: None }))
         }
         Kind::HigherVote => Ok(Err(AppendError::HigherVote(required(reply.vote, "vote")?.into()))),
+        Kind::Ended => Err(Status::unavailable("the peer ended the session")),
         Kind::Unspecified => Err(Status::internal("the reply has no result")),
     }
 }

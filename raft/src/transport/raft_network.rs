@@ -18,12 +18,14 @@ use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, VoteRequest, VoteResponse,
 };
 use openraft::{EntryPayload, OptionalSend};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
-use tokio_stream::wrappers::ReceiverStream;
+use tokio_stream::wrappers::{ReceiverStream, UnboundedReceiverStream};
 use tonic::{Code, Status};
 
 use super::client::{PeerChannels, Peers};
+use super::heartbeat::HeartbeatStream;
 use super::pipeline::{Pipeline, SentRequest, WRITE_TIMEOUT};
 use super::{SNAPSHOT_CHUNK_BYTES, protobuf, required};
 use crate::format::type_config::{Entry, LogId, Member, NodeId, TypeConfig, Vote};
@@ -60,7 +62,16 @@ impl RaftNetworkFactory<TypeConfig> for Network {
         }
         let Self { peers, log } = self.clone();
         let (address, channels) = (node.raft_addr.clone(), channels.ok());
-        Connection { target, address, peers, log, channels, is_for_heartbeats: false, acknowledged: None }
+        Connection {
+            target,
+            address,
+            peers,
+            log,
+            channels,
+            is_for_heartbeats: false,
+            heartbeats: Mutex::default(),
+            acknowledged: None,
+        }
     }
 
     async fn new_heartbeat_client(&mut self, target: NodeId, node: &Member) -> Connection {
@@ -77,6 +88,8 @@ pub(crate) struct Connection {
     /// `None` when the address is invalid.
     channels: Option<PeerChannels>,
     is_for_heartbeats: bool,
+    /// `None` until a heartbeat has been answered on it, and while one is on its way. openraft requires `Sync`.
+    heartbeats: Mutex<Option<HeartbeatStream>>,
     /// The last entry that the peer has acknowledged on this connection.
     acknowledged: Option<LogId>,
 }
@@ -110,8 +123,8 @@ impl Connection {
         }
     }
 
-    fn peer(&self) -> Result<PeerChannels, Unreachable<TypeConfig>> {
-        self.channels.clone().ok_or_else(|| Unreachable::new(&io::Error::other("invalid node address")))
+    fn peer(&self) -> Result<&PeerChannels, Unreachable<TypeConfig>> {
+        self.channels.as_ref().ok_or_else(|| Unreachable::new(&io::Error::other("invalid node address")))
     }
 
     fn read_reply(
@@ -134,25 +147,46 @@ impl Connection {
         Ok(result)
     }
 
-    fn open_pipeline(&self) -> Result<Pipeline, Unreachable<TypeConfig>> {
-        let mut client = self.peer()?.raft;
-        Ok(Pipeline::new(|requests| {
-            async move { client.replicate(requests).await.map(tonic::Response::into_inner) }
-                .try_flatten_stream()
-                .boxed()
-        }))
+    /// Opens a stream for one session, as the previous release expects.
+    fn open_own_stream(&self) -> Result<Pipeline, Unreachable<TypeConfig>> {
+        let mut client = self.peer()?.raft.clone();
+        let (requests, queue) = mpsc::unbounded_channel();
+        let call = async move { client.replicate(UnboundedReceiverStream::new(queue)).await };
+        Ok(Pipeline::new(0, requests, call.map_ok(tonic::Response::into_inner).try_flatten_stream().boxed()))
+    }
+
+    /// Sends a request and waits for its reply.
+    async fn call(
+        &mut self,
+        channels: PeerChannels,
+        request: proto::AppendRequest,
+    ) -> Result<proto::AppendReply, Status> {
+        if !(self.is_for_heartbeats && self.peers.shares_streams()) {
+            return Ok(channels.raft.clone().append(request).await?.into_inner());
+        }
+        // A timeout drops the stream, so that a late reply is never taken for that of the next heartbeat.
+        let mut stream =
+            self.heartbeats.get_mut().take().unwrap_or_else(|| HeartbeatStream::open(channels.raft.clone()));
+        let reply = stream.call(&self.peers, self.target, request).await?;
+        *self.heartbeats.get_mut() = Some(stream);
+        // The follower needs the link to forward commands, even while it gets no entries.
+        self.peers.link(self.target, &channels);
+        Ok(reply)
     }
 }
 
 /// A series of consecutive append requests. openraft starts a new one after an error, or when this one ends.
 ///
-/// The first request is a single call, which is all that a heartbeat or a probe needs. The others are pipelined.
+/// A heartbeat is a session of one request. All other requests are pipelined, except that the previous release expects
+/// the first as a single call.
 struct Session<'a> {
     connection: &'a mut Connection,
     requests: BoxStream<'static, AppendRequest>,
     option: RPCOption,
-    may_stream: bool,
+    has_sent: bool,
     pipeline: Option<(Vote, Pipeline)>,
+    /// Whether the pipeline bypasses the link.
+    has_own_stream: bool,
     /// Set when no more requests may be sent.
     is_ending: bool,
 }
@@ -183,16 +217,26 @@ impl Session<'_> {
             if self.is_ending && request.entries.is_empty() {
                 tokio::time::sleep(WITHHOLD_DELAY).await;
             }
-            if self.may_stream && self.pipeline.is_none() {
-                self.pipeline = Some((request.vote, connection.open_pipeline()?));
+            let is_first = !std::mem::replace(&mut self.has_sent, true);
+            if self.pipeline.is_none() && !connection.is_for_heartbeats {
+                if let Some(link) = connection.peers.link(connection.target, connection.peer()?) {
+                    self.pipeline = Some((request.vote, link.start_session()));
+                } else if !is_first {
+                    self.pipeline = Some((request.vote, connection.open_own_stream()?));
+                    self.has_own_stream = true;
+                }
             }
             let Some((_, pipeline)) = &mut self.pipeline else {
-                let result = connection.append_entries(request, self.option.clone()).await?;
-                self.may_stream = true;
-                return Ok(Some(result));
+                return connection.append_entries(request, self.option.clone()).await.map(Some);
             };
             let peers = &connection.peers;
-            pipeline.send(peers.with_metadata(connection.target, request), peers.has_pending_commands());
+            // The level has risen. The next session uses the link, once this one has all its replies.
+            self.is_ending |= self.has_own_stream && peers.shares_streams();
+            // The first request may be a probe, which needs a reply even if it has no entries.
+            let is_notice = !is_first && request.entries.is_empty();
+            let request =
+                proto::AppendRequest { is_notice, ..peers.with_metadata(connection.target, request) };
+            pipeline.send(request, peers.has_pending_commands());
         }
     }
 }
@@ -247,12 +291,16 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         _option: RPCOption,
     ) -> Result<AppendReply, RpcError> {
         let (vote, request) = (rpc.vote, self.peers.with_metadata(self.target, rpc));
-        let (sent, mut client) = (SentRequest::new(&request), self.peer()?.raft);
-        // A heartbeat gets a short timeout, because the next one waits for it.
-        let limit = if self.is_for_heartbeats { self.peers.heartbeat_timeout() } else { WRITE_TIMEOUT };
+        let (sent, channels) = (SentRequest::new(&request), self.peer()?.clone());
+        let limit = if self.is_for_heartbeats {
+            // A heartbeat gets a short timeout, because the next one waits for it.
+            self.peers.heartbeat_timeout()
+        } else {
+            WRITE_TIMEOUT
+        };
         let reply =
-            timeout(limit, client.append(request)).await.map_err(|error| NetworkError::new(&error))?;
-        let reply = reply.map_err(|status| self.unreachable_error(&status))?.into_inner();
+            timeout(limit, self.call(channels, request)).await.map_err(|error| NetworkError::new(&error))?;
+        let reply = reply.map_err(|status| self.unreachable_error(&status))?;
         self.read_reply(vote, sent, &reply)
     }
 
@@ -276,7 +324,8 @@ impl RaftNetworkV2<TypeConfig> for Connection {
             connection: self,
             requests: requests.boxed(),
             option,
-            may_stream: false,
+            has_sent: false,
+            has_own_stream: false,
             pipeline: None,
             is_ending: false,
         };
@@ -291,6 +340,8 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         rpc: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RpcError> {
+        // If this node wins, its followers can forward commands as soon as they know.
+        self.peers.link(self.target, self.peer()?);
         let reply = timeout(WRITE_TIMEOUT, self.peers.vote(self.target, &self.address, &rpc)).await;
         let reply = reply.map_err(|error| NetworkError::new(&error))?;
         let reply = reply.map_err(|status| self.unreachable_error(&status))?;
@@ -307,7 +358,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         if !self.peers.may_send_snapshot() {
             return Err(Unreachable::new(&io::Error::other("this node has no verified snapshot")).into());
         }
-        let mut client = self.peer()?.store;
+        let mut client = self.peer()?.store.clone();
         let file = File::open(&snapshot.snapshot.path).map_err(|error| self.snapshot_read_error(&error))?;
         let bytes = file.metadata().map_err(|error| self.snapshot_read_error(&error))?.len();
         let start = proto::snapshot_frame::Start {

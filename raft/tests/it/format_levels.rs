@@ -35,7 +35,7 @@ fn with_next_format_level(mut config: StoreConfig) -> StoreConfig {
 
 /// Starts three nodes of the newer version and raises the format level.
 async fn upgraded_cluster() -> TestCluster {
-    let nodes = TestCluster::bootstrap(3, |config| {
+    let nodes = TestCluster::bootstrap_at_level(3, FIRST_LEVEL, |config| {
         config.format_level = NEXT_LEVEL;
         config.snapshot = short_log_policy();
     })
@@ -72,7 +72,7 @@ fn error_chain(error: &dyn std::error::Error) -> String {
 
 #[tokio::test]
 async fn format_level_is_not_raised_until_all_nodes_are_upgraded() {
-    let mut nodes = TestCluster::bootstrap(3, |config| {
+    let mut nodes = TestCluster::bootstrap_at_level(3, FIRST_LEVEL, |config| {
         use_quick_elections(config);
         config.format_level = FIRST_LEVEL;
     })
@@ -100,7 +100,8 @@ async fn format_level_is_not_raised_until_all_nodes_are_upgraded() {
 
 #[tokio::test]
 async fn level_is_not_raised_while_a_member_is_unreachable() {
-    let mut nodes = TestCluster::bootstrap(3, |config| config.format_level = NEXT_LEVEL).await;
+    let mut nodes =
+        TestCluster::bootstrap_at_level(3, FIRST_LEVEL, |config| config.format_level = NEXT_LEVEL).await;
     nodes.kill_follower().await;
     let leader = nodes.get(nodes.leader().await);
     assert_eq!(leader.available_format_upgrade().await, None);

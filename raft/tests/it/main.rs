@@ -35,6 +35,8 @@ mod stale_read;
 #[cfg(test)]
 mod storage_conformance;
 #[cfg(test)]
+mod streams;
+#[cfg(test)]
 mod support;
 #[cfg(test)]
 mod time_rewind;

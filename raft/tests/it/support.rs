@@ -16,6 +16,7 @@ use tessera_core::state::StateRead;
 use tessera_core::state::txn::{Dependency, Expectation, Outcome, Revision, Txn};
 use tessera_raft::cluster::{CommitError, Member, NodeStatus, OpenError, Role, State, Store};
 use tessera_raft::config::{NodeTls, SnapshotPolicy, StoreConfig, Timing};
+use tessera_raft::format::format_level::{FIRST_LEVEL, FORMAT_LEVEL};
 use tessera_raft::recovery::restore::RestoreTarget;
 use tessera_raft::storage::log_store::LogOpenError;
 use tessera_raft::storage::wal;
@@ -190,9 +191,18 @@ impl TestCluster {
         self.members()[&node].clone()
     }
 
-    /// Starts nodes 1 to `count`, bootstraps them from node 1 and waits for a leader.
+    /// Starts a cluster at the current format level, whose transport differs from that of earlier levels.
     pub(crate) async fn bootstrap(
         count: u64,
+        change: impl Fn(&mut StoreConfig) + Send + Sync + 'static,
+    ) -> Self {
+        Self::bootstrap_at_level(count, FORMAT_LEVEL, change).await
+    }
+
+    /// Starts nodes 1 to `count`, bootstraps them from node 1 and waits until all are at `level` and have a leader.
+    pub(crate) async fn bootstrap_at_level(
+        count: u64,
+        level: u32,
         change: impl Fn(&mut StoreConfig) + Send + Sync + 'static,
     ) -> Self {
         let mut nodes = Self::new(change);
@@ -200,7 +210,13 @@ impl TestCluster {
             nodes.start(node).await;
         }
         nodes.get(1).bootstrap(nodes.members()).await.unwrap();
-        nodes.leader().await;
+        let leader = nodes.get(nodes.leader().await);
+        if level > FIRST_LEVEL {
+            let writes = vec![(Key::FormatLevel, Some(Record::FormatLevel(level)))];
+            commit_with_retry(&leader, &Txn { writes, ..Txn::default() }).await;
+            let has_risen = || nodes.all().iter().all(|store| store.status().format_level == level);
+            wait_until("all nodes are at the level", has_risen).await;
+        }
         nodes
     }
 

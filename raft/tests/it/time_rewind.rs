@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tessera_core::state::StateRead;
 use tessera_core::state::txn::Txn;
 use tessera_core::time::UnixMillis;
-use tessera_raft::format::format_level::FORMAT_LEVEL;
+use tessera_raft::format::format_level::{FIRST_LEVEL, FORMAT_LEVEL};
 use tessera_raft::recovery::backup_archive::{self, ArchiveReader};
 
 use crate::{
@@ -23,7 +23,7 @@ fn now() -> u64 {
 /// format level allows that command.
 #[tokio::test(flavor = "multi_thread")]
 async fn future_state_time_is_rewound() {
-    let first = TestCluster::bootstrap(1, |_| {}).await;
+    let first = TestCluster::bootstrap_at_level(1, FIRST_LEVEL, |_| {}).await;
     let state = first.get(1).barrier().await.unwrap();
     let header =
         backup_archive::header(&state, "9a0d7f3c-1111-4222-8333-444455556666", 1, UnixMillis(5), Vec::new());

@@ -1,5 +1,6 @@
 use futures::FutureExt as _;
 use tokio::time::advance;
+use tokio_stream::wrappers::UnboundedReceiverStream;
 
 use super::*;
 use proto::append_reply::Result::{Conflict, HigherVote, Success};
@@ -33,13 +34,9 @@ struct Fixture {
 impl Fixture {
     fn new() -> Self {
         let (replies, receiver) = mpsc::unbounded_channel();
-        let mut sent = None;
-        let open = |requests: Requests| {
-            sent = Some(requests.into_inner());
-            UnboundedReceiverStream::new(receiver).boxed()
-        };
-        let pipeline = Pipeline::new(open);
-        Self { pipeline, sent: sent.unwrap(), replies }
+        let (requests, sent) = mpsc::unbounded_channel();
+        let pipeline = Pipeline::new(0, requests, UnboundedReceiverStream::new(receiver).boxed());
+        Self { pipeline, sent, replies }
     }
 
     /// Answers a request, and returns the last index of the request that the pipeline assigns the answer to.
@@ -59,7 +56,7 @@ impl Fixture {
 async fn entries_are_sent_at_once_and_answered_in_order() {
     for result in [Success, Conflict, HigherVote] {
         let mut member = Fixture::new();
-        for request in [request(7, 1, 6), request(8, 0, 7), request(8, 2, 7)] {
+        for request in [request(7, 1, 6), commit_update(8, 7), request(8, 2, 7)] {
             member.pipeline.send(request, false);
         }
         assert_eq!(member.sent(), [request(7, 1, 6), commit_update(8, 7), request(8, 2, 7)]);
@@ -73,10 +70,10 @@ async fn entries_are_sent_at_once_and_answered_in_order() {
 #[tokio::test(start_paused = true)]
 async fn commit_update_is_piggybacked_or_sent_and_never_acknowledged() {
     let mut member = Fixture::new();
-    member.pipeline.send(request(7, 0, 5), true);
-    member.pipeline.send(request(7, 0, 6), false);
+    member.pipeline.send(commit_update(7, 5), true);
+    member.pipeline.send(commit_update(7, 6), false);
     advance(PIGGYBACK_WINDOW).await;
-    member.pipeline.send(request(7, 0, 7), true);
+    member.pipeline.send(commit_update(7, 7), true);
     assert_eq!(member.sent(), [commit_update(7, 6), commit_update(7, 7)]);
     advance(WRITE_TIMEOUT * 2).await;
     assert!(member.pipeline.next_reply().now_or_never().is_none());
