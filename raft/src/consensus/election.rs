@@ -11,6 +11,7 @@
 
 #[cfg(test)]
 mod simulation;
+mod ticker;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -24,12 +25,14 @@ use openraft::errors::RaftError;
 use openraft::raft::{VoteRequest, VoteResponse};
 use parking_lot::Mutex;
 use tessera_core::state::StateRead;
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 
+use self::ticker::Ticker;
 use crate::config::Timing;
 use crate::format::type_config::{LogId, Membership, NodeId, TypeConfig};
 use crate::replica::cluster_time::Clock;
-use crate::replica::raft_handle::{Raft, is_running, last_log_id, server_metrics};
+use crate::replica::raft_handle::{Raft, is_running, last_log_id, server_metrics, wait_until};
 use crate::replica::readiness::Health;
 use crate::replica::state_machine::PublishedState;
 use crate::transport::client::{Peers, PreVoteTransport};
@@ -61,6 +64,7 @@ pub(crate) struct ElectionTimers {
     last_vote_ms: AtomicU64,
     /// The latest terms that began with a timeout, and when this node learned of them.
     contested_terms: Mutex<VecDeque<(u64, Instant)>>,
+    pub(crate) heartbeat_received: Notify,
 }
 
 impl ElectionTimers {
@@ -74,6 +78,7 @@ impl ElectionTimers {
             handover_ms: never(),
             last_vote_ms: never(),
             contested_terms: Mutex::default(),
+            heartbeat_received: Notify::new(),
         }
     }
 
@@ -217,7 +222,8 @@ impl<V: PreVoteTransport> ElectionDriver<V> {
         let is_sole_voter = self.is_sole_voter().await;
         let (mut full_timeout, mut extra) =
             if is_sole_voter { (false, Duration::ZERO) } else { (true, (self.jitter)()) };
-        loop {
+        let mut server = self.raft.watch_server();
+        while wait_until(&mut server, |metrics| metrics.state != ServerState::Leader).await {
             self.wait_for_silence(full_timeout, extra).await;
             let metrics = server_metrics(&self.raft);
             (full_timeout, extra) = (true, (self.jitter)());
@@ -247,7 +253,7 @@ impl<V: PreVoteTransport> ElectionDriver<V> {
     /// Waits until this node has run for `extra`, and optionally the election timeout, without leader contact.
     async fn wait_for_silence(&self, full_timeout: bool, extra: Duration) {
         let (started, tick) = (Instant::now(), Duration::from_millis(self.timing.heartbeat_ms));
-        let mut silence = Duration::ZERO;
+        let (mut silence, mut ticker) = (Duration::ZERO, Ticker::new(tick, &self.timers.heartbeat_received));
         loop {
             let busy_until = self.health.disk().busy_until().unwrap_or(started);
             silence = silence.min(self.timers.last_event().max(busy_until).max(started).elapsed());
@@ -258,9 +264,7 @@ impl<V: PreVoteTransport> ElectionDriver<V> {
             if silence >= limit {
                 return;
             }
-            let step = tick.min(limit - silence);
-            sleep(step).await;
-            silence += step;
+            silence += ticker.next(limit - silence).await;
         }
     }
 
@@ -302,11 +306,17 @@ impl ElectionDriver<Peers> {
             (Duration::from_millis(timing.heartbeat_ms), Duration::from_millis(timing.election_min_ms));
         let (mut logged, mut probe_until) = (false, Instant::now());
         let (mut writing, mut unacknowledged) = (Duration::ZERO, Duration::ZERO);
+        let (mut server, mut ticker) = (raft.watch_server(), Ticker::new(tick, &peers.heartbeat_sent));
         while is_running(raft) {
-            sleep(tick).await;
-            writing = health.disk().current_write_duration().min(writing + tick);
+            if !health.is_leader() {
+                peers.set_paused(false);
+                (writing, unacknowledged) = (Duration::ZERO, Duration::ZERO);
+                wait_until(&mut server, |metrics| metrics.state == ServerState::Leader).await;
+            }
+            let step = ticker.next(Duration::MAX).await;
+            writing = health.disk().current_write_duration().min(writing + step);
             unacknowledged = if health.is_leader() {
-                health.time_since_quorum_ack().min(unacknowledged + tick)
+                health.time_since_quorum_ack().min(unacknowledged + step)
             } else {
                 Duration::ZERO
             };

@@ -18,6 +18,7 @@ impl Service {
         request: proto::AppendRequest,
     ) -> Result<proto::AppendReply, Status> {
         let request = self.accept_append(sender, request)?;
+        self.context.timers.heartbeat_received.notify_waiters();
         // A heartbeat needs no write, so the leader would count this node towards a quorum that cannot commit.
         if self.context.health.is_stalled() {
             return Err(Status::unavailable("a write to this node's log does not finish"));

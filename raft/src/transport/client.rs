@@ -10,7 +10,7 @@ use hyper_util::rt::TokioIo;
 use openraft::raft::{AppendEntriesRequest, VoteRequest, VoteResponse};
 use parking_lot::Mutex;
 use tessera_core::secret::SecretText;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Status};
 use tower::{BoxError, service_fn};
@@ -58,6 +58,8 @@ pub(crate) struct Peers {
     backlog: OnceLock<Backlog>,
     /// Set once the node has started, for the same reason.
     local_node: OnceLock<Weak<dyn LocalNode>>,
+    /// Notified whenever this node sends a heartbeat.
+    pub(crate) heartbeat_sent: Notify,
     pub(crate) reports: MemberReports,
     pub(crate) rollbacks: Rollbacks,
     /// Set when a transfer fails, until [`crate::integrity::snapshot_check`] has verified or rebuilt the file.
@@ -82,6 +84,7 @@ impl Peers {
             last_rejections: Mutex::default(),
             backlog: OnceLock::new(),
             local_node: OnceLock::new(),
+            heartbeat_sent: Notify::new(),
             reports: MemberReports::default(),
             rollbacks: Rollbacks::default(),
             is_snapshot_suspect: AtomicBool::new(false),

@@ -293,6 +293,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         let (vote, request) = (rpc.vote, self.peers.with_metadata(self.target, rpc));
         let (sent, channels) = (SentRequest::new(&request), self.peer()?.clone());
         let limit = if self.is_for_heartbeats {
+            self.peers.heartbeat_sent.notify_waiters();
             // A heartbeat gets a short timeout, because the next one waits for it.
             self.peers.heartbeat_timeout()
         } else {
