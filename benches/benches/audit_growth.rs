@@ -1,7 +1,7 @@
 //! Measures a node's start with a long audit log, and the log's size on disk under retention.
 //!
 //! Run `cargo bench -p tessera-benches --bench audit_growth`. `TESSERA_BENCH_ROWS` sets the length of the log, and
-//! `TESSERA_BENCH_ROWS_PER_COMMIT` how many rows are written together.
+//! `TESSERA_BENCH_ROWS_PER_COMMIT` how many rows are synced together.
 #![expect(
     clippy::unwrap_used,
     clippy::print_stdout,
@@ -43,8 +43,8 @@ async fn write(node: &Node, rows: u64) {
         let now = store.now();
         let audit_rows = (from..from + per_commit).map(|number| audit_row::row(number, now)).collect();
         store.commit(Txn { now, audit_rows, ..Txn::default() }).await.unwrap();
-        // Otherwise rows that are committed one after another would be stored together.
-        store.wait_for_audit_log().await.unwrap();
+        // Otherwise rows that are committed one after another would share a block.
+        store.flush_audit_log().await.unwrap();
     }
 }
 
@@ -69,12 +69,12 @@ fn bytes_in(path: &Path) -> u64 {
 }
 
 fn print_size(node: &Node) {
-    let (rows, database) =
+    let (rows, segments) =
         (node.store().view().audit_head().number, node.store().audit_log().size_on_disk().unwrap());
     let total = bytes_in(&node.config().node.data_dir);
     println!(
-        "after {rows} rows: database {} MB, data directory {} MB",
-        database / 1_000_000,
+        "after {rows} rows: segments {} MB, data directory {} MB",
+        segments / 1_000_000,
         total / 1_000_000
     );
 }
@@ -88,10 +88,14 @@ async fn main() {
     let mut node = start(&config).await;
     write(&node, rows).await;
     print_size(&node);
-    // The second start shows how much of the time goes to the rows that were written since the previous one.
-    for _ in 0..2 {
+    // The second start has lost the index, which it rebuilds in the background.
+    for loses_index in [false, true] {
         node.shutdown().await;
         drop(node);
+        let index = config.node.data_dir.join("history.index");
+        if loses_index && index.exists() {
+            std::fs::rename(index, dir.path().join("lost-index")).unwrap();
+        }
         node = start(&config).await;
     }
     let limit = SetConfig::Bulk([("audit.retention_rows".to_owned(), rows.to_string())].into());

@@ -11,7 +11,7 @@ use anyhow::{Context as _, Result, bail};
 
 use crate::process;
 
-/// The disk is much larger than the data written in these tests, because sled allocates space in large chunks.
+/// The disk is much larger than the data written in these tests, because the Raft log allocates space in large chunks.
 const DEFAULT_BYTES: u64 = 512 << 20;
 
 /// Name of the file that fills the disk.

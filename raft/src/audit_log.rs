@@ -1,4 +1,4 @@
-//! The audit log: hash-chained audit and reporting rows, kept in sled.
+//! The audit log: hash-chained audit and reporting rows in [`segments`], with a [search index](search_index) in sled.
 //!
 //! Rows derive from the Raft log, so no snapshot is stored before [`AuditLog::flush`] has made them durable. The
 //! replicated state numbers and chains every row: a missing or modified row is detected and can be fetched from a peer.
@@ -9,42 +9,49 @@
 
 use std::io;
 use std::ops::RangeInclusive;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::mpsc::{RecvTimeoutError, SyncSender, TrySendError, sync_channel};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
-use std::time::Duration;
+use std::time::Instant;
 
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use tessera_core::audit::{AuditLogRow, AuditProblem, GenericAuditLogRow};
 use thiserror::Error;
+use tokio::sync::Notify;
 
-use self::block::{key, read_block, row_number};
-use self::database::Database;
 use self::login_rollup::RollupCache;
 use self::row_store::RowStore;
 use self::search_index::Index;
+use self::segments::Segments;
+use self::unsynced::Unsynced;
 use self::writer::Writer;
-use crate::concurrency::blocking::{lower_priority, run_blocking};
+use crate::concurrency::blocking::run_blocking;
 use crate::format::codec;
 use crate::format::codec::zero_copy::Reader;
 use crate::storage::disk::{FileError, io_error};
 
 mod block;
+mod conversion;
 mod database;
 mod distinct_logins;
+mod files;
 mod gaps;
+mod index_store;
+mod indexer;
 mod login_rollup;
-mod open;
+mod old_database;
 mod row_store;
 mod scrub;
 mod search;
 mod search_index;
+mod segment_file;
+mod segments;
 #[cfg(test)]
 mod tests;
+mod unsynced;
 mod verify;
 mod writer;
 
@@ -57,20 +64,14 @@ pub use self::verify::{ChainError, VerifyResult};
 pub type ChainHash = [u8; 32];
 
 const QUEUE_CAPACITY: usize = 256;
-/// Number of rows per read or write batch.
+/// Number of rows per read.
 const BATCH_ROWS: usize = 1000;
-/// Number of rows per step when looking for missing rows.
-const SCAN_ROWS: u64 = 1000;
-/// Minimum time between two rewrites of a corrupt database, because each leaves a copy behind.
-const SALVAGE_INTERVAL: Duration = Duration::from_secs(3600);
-/// Interval between background indexing runs. A search first indexes any rows added since the last run.
-const INDEX_INTERVAL: Duration = Duration::from_millis(500);
-/// Maximum number of retries for a read that races with the removal of old rows.
-const MAX_READ_RETRIES: usize = 16;
-/// Key in the metadata tree that stores the highest row number up to which no rows are missing.
-const CONTIGUOUS_KEY: &[u8] = b"complete";
-/// The key in the `meta` tree that stores the number and hash of the last removed row.
-const ANCHOR_KEY: &[u8] = b"anchor";
+/// The writer syncs once this many bytes of rows are in memory.
+const SYNC_BYTES: usize = 512 * 1024;
+/// Beyond this, applied rows go through the writer's queue, so that a slow disk slows down the node.
+const BACKLOG_BYTES: usize = 16 * SYNC_BYTES;
+/// How many syncs the indexer may fall behind before it has to read the rows.
+const INDEX_QUEUE_CAPACITY: usize = 8;
 
 /// A row with its position in the hash chain. Rows are numbered from 1.
 #[derive(Clone, PartialEq, Eq, derive_more::Debug)]
@@ -170,7 +171,7 @@ impl AuditLogError {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct AuditLogStatus {
-    /// Highest row number up to which every row is stored, removed or recorded as lost.
+    /// Highest row number up to which every row is readable, removed or recorded as lost.
     pub contiguous_up_to: u64,
     /// Number of rows rejected because they did not match the hash chain.
     pub chain_mismatches: u64,
@@ -180,6 +181,8 @@ pub struct AuditLogStatus {
 
 #[derive(Debug, Default)]
 struct Counters {
+    unsynced: Mutex<Unsynced>,
+    /// Changes only while `unsynced` is locked.
     last_contiguous_row: AtomicU64,
     anchor: Mutex<AuditLogHead>,
     chain_mismatches: AtomicU64,
@@ -189,26 +192,36 @@ struct Counters {
     gaps: Mutex<Gaps>,
     /// A row at which a read failed and which the scrub should check, or 0.
     suspect_row: AtomicU64,
+    has_suspect: Notify,
     is_unreadable: AtomicBool,
+    has_old_database: AtomicBool,
     /// The first row that the last repair failed to fetch, or 0.
     unavailable_row: AtomicU64,
 }
 
-type WriteAction = Box<dyn FnOnce(&mut RowStore) -> Result<(), AuditLogError> + Send>;
+type Call = Box<dyn FnOnce(&mut Writer) -> Result<(), AuditLogError> + Send>;
 
 enum Request {
+    /// Rows that have yet to be checked against the stored ones.
     Append(Vec<ChainedRow>),
-    Write(WriteAction, SyncSender<Result<(), AuditLogError>>),
-    Drain(SyncSender<Result<(), AuditLogError>>),
-    Flush(SyncSender<Result<(), AuditLogError>>),
+    /// The next sync may be due earlier.
+    Wake,
+    Call(Call, SyncSender<Result<(), AuditLogError>>),
     Close,
+}
+
+/// Waits for a message, without any timer if there is no `deadline`.
+fn receive_until<T>(receiver: &Receiver<T>, deadline: Option<Instant>) -> Result<T, RecvTimeoutError> {
+    match deadline {
+        Some(deadline) => receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())),
+        None => Ok(receiver.recv()?),
+    }
 }
 
 /// A read-only handle to the audit log. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct RowReader {
-    /// `None` while the database is being reopened.
-    database: Arc<Mutex<Option<Arc<Database>>>>,
+    segments: Arc<Segments>,
     counters: Arc<Counters>,
     index: Arc<Index>,
     rollups: Arc<RollupCache>,
@@ -219,29 +232,25 @@ pub struct RowReader {
 pub struct AuditLog {
     reader: RowReader,
     requests: SyncSender<Request>,
-    /// Roughly how many rows have been queued since an append last woke the writer.
-    backlog: AtomicUsize,
-    thread: Option<JoinHandle<()>>,
-    indexer: Option<(SyncSender<()>, JoinHandle<()>)>,
-}
-
-/// Runs a call into sled and turns a panic into an error.
-fn catch_sled_panic<T>(call: impl FnOnce() -> Result<T, AuditLogError>) -> Result<T, AuditLogError> {
-    catch_unwind(AssertUnwindSafe(call)).unwrap_or(Err(AuditLogError::Panicked))
+    /// The writer, and then the indexer, which exits after it.
+    threads: Vec<JoinHandle<()>>,
 }
 
 impl AuditLog {
-    /// Opens the audit log in `dir`. A corrupt database is moved aside, because its rows can be fetched from peers.
+    /// Opens the audit log in `dir`, and [converts](conversion) that of an earlier release. Corrupt rows are left out,
+    /// because they can be fetched from peers.
     pub fn open(dir: &Path) -> Result<Self, AuditLogError> {
-        let reader = open::open(dir, false)?;
+        let store = RowStore::open(dir)?;
         let (requests, receiver) = sync_channel(QUEUE_CAPACITY);
-        let writer = Writer::new(dir.to_owned(), reader.clone(), receiver)?;
-        let thread = std::thread::Builder::new()
-            .name("history-writer".to_owned())
-            .spawn(move || writer.run())
-            .map_err(io_error("start the writer for", dir))?;
-        let indexer = Some(spawn_indexer(reader.clone(), dir)?);
-        Ok(Self { reader, requests, backlog: AtomicUsize::new(0), thread: Some(thread), indexer })
+        let (index_sender, stored_rows) = sync_channel(INDEX_QUEUE_CAPACITY);
+        let mut audit_log = Self { reader: store.reader.clone(), requests, threads: Vec::new() };
+        let (reader, thread) =
+            (audit_log.reader(), |name: &str| std::thread::Builder::new().name(name.to_owned()));
+        let writer = thread("history-writer").spawn(move || Writer::new(store, index_sender).run(&receiver));
+        audit_log.threads.push(writer.map_err(io_error("start the writer for", dir))?);
+        let indexer = thread("history-index").spawn(move || indexer::run(reader, &stored_rows));
+        audit_log.threads.push(indexer.map_err(io_error("start the indexer for", dir))?);
+        Ok(audit_log)
     }
 
     #[must_use]
@@ -249,60 +258,69 @@ impl AuditLog {
         self.reader.clone()
     }
 
-    /// Queues rows for writing, blocking while the queue is full. Rows that are already stored are skipped, so log
-    /// replay is safe. They become readable within a second, or after [`Self::drain`].
+    /// Queues rows for checking and writing, blocking while the queue is full. Rows that are already stored are
+    /// skipped, so log replay is safe. They are readable after [`Self::drain`].
     pub fn append(&self, rows: Vec<ChainedRow>) -> Result<(), AuditLogError> {
-        // Wake the writer for a full batch, or when the queue is half full.
-        let weight = rows.len().max(2 * BATCH_ROWS / QUEUE_CAPACITY);
-        let is_due = self.backlog.fetch_add(weight, Ordering::Relaxed) + weight >= BATCH_ROWS;
         match self.requests.try_send(Request::Append(rows)) {
-            Ok(()) if is_due => {
-                self.backlog.store(0, Ordering::Relaxed);
-                self.wake_writer();
-                Ok(())
-            }
             Ok(()) => Ok(()),
-            Err(TrySendError::Full(request)) => run_blocking(|| self.send_and_wake(request)),
+            Err(TrySendError::Full(request)) => run_blocking(|| self.send(request)),
             Err(TrySendError::Disconnected(_)) => Err(AuditLogError::Closed),
         }
     }
 
-    /// Sends a request to the writer thread, and wakes the thread if it is waiting for more rows.
-    fn send_and_wake(&self, request: Request) -> Result<(), AuditLogError> {
-        // Wake the writer once to make room in the queue, and again to handle the request.
-        self.wake_writer();
-        self.requests.send(request).map_err(|_| AuditLogError::Closed)?;
-        self.wake_writer();
+    /// Like [`Self::append`], for consecutive rows that this node's state has just chained. If the first one continues
+    /// the audit log, the others are not hashed again, and all are readable at once without waking the writer.
+    pub(crate) fn append_applied(&self, rows: Vec<ChainedRow>) -> Result<(), AuditLogError> {
+        let Counters { unsynced, last_contiguous_row, .. } = &*self.reader.counters;
+        let mut unsynced = unsynced.lock();
+        let (bytes, tail) = (unsynced.bytes(), unsynced.tail().number);
+        if bytes >= BACKLOG_BYTES || rows.first().is_some_and(|first| !unsynced.is_next(first)) {
+            drop(unsynced);
+            return self.append(rows);
+        }
+        unsynced.insert(rows);
+        if last_contiguous_row.load(Ordering::Acquire) >= tail {
+            last_contiguous_row.fetch_max(unsynced.tail().number, Ordering::Release);
+        }
+        let needs_writer = [1, SYNC_BYTES].iter().any(|limit| bytes < *limit && *limit <= unsynced.bytes());
+        drop(unsynced);
+        if needs_writer {
+            // If the queue is full, the writer is awake anyway.
+            let _ = self.requests.try_send(Request::Wake);
+        }
         Ok(())
     }
 
-    fn wake_writer(&self) {
-        if let Some(writer) = &self.thread {
-            writer.thread().unpark();
-        }
+    fn send(&self, request: Request) -> Result<(), AuditLogError> {
+        self.requests.send(request).map_err(|_| AuditLogError::Closed)
     }
 
     /// Verifies rows from a peer against the hash chain and stores them synchronously. If any row fails, none is
     /// stored.
     pub fn insert_verified(&self, rows: Vec<ChainedRow>) -> Result<(), AuditLogError> {
-        self.write(move |store| store.store(&rows, true).and_then(|()| store.sync()))
+        self.call(move |writer| writer.write(|store| store.accept(&rows, true)).and_then(|()| writer.sync()))
     }
 
-    /// Removes the rows up to `anchor`. They become invisible immediately and are deleted incrementally.
+    /// Removes the rows up to `anchor`. They become invisible immediately and are deleted right afterwards.
     ///
     /// Fails without removing anything if the stored row's hash differs from the anchor's.
     pub fn trim(&self, anchor: AuditLogHead) -> Result<(), AuditLogError> {
         self.write(move |store| store.trim(anchor))
     }
 
-    /// Waits until all queued rows are readable, unless they cannot be written.
+    /// Deletes the database that the previous release reads, if there still is one. No node may go back afterwards.
+    pub(crate) fn delete_old_database(&self) -> Result<(), AuditLogError> {
+        self.write(RowStore::delete_old_database)
+    }
+
+    /// Waits until all queued rows are readable, unless they cannot be checked.
     pub fn drain(&self) -> Result<(), AuditLogError> {
-        self.call(Request::Drain)
+        self.call(|_| Ok(()))
     }
 
     /// Succeeds only if all rows appended so far would survive a power cut.
     pub fn flush(&self) -> Result<(), AuditLogError> {
-        self.call(Request::Flush)
+        self.call(Writer::sync)
     }
 
     pub(crate) async fn run_blocking<T: Send + 'static>(
@@ -315,68 +333,40 @@ impl AuditLog {
 
     /// Returns false once the writer has given up.
     pub(crate) fn is_running(&self) -> bool {
-        self.thread.as_ref().is_some_and(|thread| !thread.is_finished())
+        self.threads.first().is_some_and(|writer| !writer.is_finished())
     }
 
     fn write(
         &self,
         action: impl FnOnce(&mut RowStore) -> Result<(), AuditLogError> + Send + 'static,
     ) -> Result<(), AuditLogError> {
-        self.call(|reply| Request::Write(Box::new(action), reply))
+        self.call(|writer| writer.write(action))
     }
 
     fn call(
         &self,
-        request: impl FnOnce(SyncSender<Result<(), AuditLogError>>) -> Request,
+        call: impl FnOnce(&mut Writer) -> Result<(), AuditLogError> + Send + 'static,
     ) -> Result<(), AuditLogError> {
         let (sender, receiver) = sync_channel(1);
-        self.send_and_wake(request(sender))?;
+        self.send(Request::Call(Box::new(call), sender))?;
         receiver.recv().map_err(|_| AuditLogError::Closed)?
     }
 }
 
 impl Drop for AuditLog {
     fn drop(&mut self) {
-        self.reader.index.stop();
-        if let Some((stop_tx, thread)) = self.indexer.take() {
-            drop(stop_tx);
+        self.reader.index.store.close();
+        // This fails only when the writer has already exited.
+        let _ = self.send(Request::Close);
+        for thread in self.threads.drain(..) {
             if thread.join().is_err() {
-                tracing::error!("the audit log indexer panicked");
+                tracing::error!("a thread of the audit log panicked");
             }
-        }
-        // This fails only when the thread has already exited.
-        let _ = self.send_and_wake(Request::Close);
-        if let Some(thread) = self.thread.take()
-            && thread.join().is_err()
-        {
-            tracing::error!("the audit log writer panicked");
         }
     }
-}
-
-/// Starts the background thread that keeps the search index up to date, so that few rows still need to be indexed when
-/// a search runs.
-fn spawn_indexer(reader: RowReader, dir: &Path) -> Result<(SyncSender<()>, JoinHandle<()>), AuditLogError> {
-    let (stop_tx, stop_rx) = sync_channel(0);
-    let work = move || {
-        lower_priority();
-        while stop_rx.recv_timeout(INDEX_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            let result = reader.index.catch_up(&reader).and_then(|()| reader.index.maintain_files(&reader));
-            if let Err(error) = result.and_then(|()| reader.maintain_rollups()) {
-                tracing::debug!(error = %error, "failed to update the audit log index");
-            }
-        }
-    };
-    let thread = std::thread::Builder::new().name("history-index".to_owned()).spawn(work);
-    Ok((stop_tx, thread.map_err(io_error("start the indexer for", dir))?))
 }
 
 impl RowReader {
-    fn database(&self) -> Result<Arc<Database>, AuditLogError> {
-        let database = self.database.lock().clone();
-        database.ok_or_else(|| self.check_writable().err().unwrap_or(AuditLogError::Closed))
-    }
-
     /// Fails while applied rows wait in memory because they cannot be written.
     pub fn check_writable(&self) -> Result<(), AuditLogError> {
         self.counters.write_failure.lock().clone().map(AuditLogError::Unwritable).map_or(Ok(()), Err)
@@ -404,8 +394,14 @@ impl RowReader {
         self.counters.unavailable_row.swap(number, Ordering::Relaxed) != number
     }
 
+    pub(crate) fn has_old_database(&self) -> bool {
+        self.counters.has_old_database.load(Ordering::Relaxed)
+    }
+
+    /// Returns the size of the segments, and of the rows that are about to be written to them.
     pub fn size_on_disk(&self) -> Result<u64, AuditLogError> {
-        Ok(self.database()?.db.size_on_disk()?)
+        let unsynced = self.counters.unsynced.lock().bytes();
+        Ok(self.segments.bytes() + unsynced as u64)
     }
 
     #[must_use]
@@ -423,76 +419,49 @@ impl RowReader {
         *self.counters.anchor.lock()
     }
 
-    /// Returns the position of the last stored row, or the anchor if no rows are stored.
+    /// Returns the position of the last row, or the anchor if there is none.
     pub fn tail(&self) -> Result<AuditLogHead, AuditLogError> {
-        let block = self.retry_if_trimmed(|| self.block_at_or_before(u64::MAX))?.unwrap_or_default();
-        let last = block.last().map(|row| AuditLogHead { number: row.number, hash: row.hash });
-        let anchor = self.anchor();
-        Ok(last.filter(|last| last.number > anchor.number).unwrap_or(anchor))
+        Ok(self.counters.unsynced.lock().tail())
     }
 
     /// Returns up to `limit` rows of `from..=to` in order, skipping missing, lost and removed rows.
     pub fn range(&self, from: u64, to: u64, limit: usize) -> Result<Vec<ChainedRow>, AuditLogError> {
-        let (gaps, contiguous) = (self.gaps(), self.status().contiguous_up_to);
+        let gaps = self.gaps();
         let mut from = gaps.skip(from.max(self.anchor().number.saturating_add(1)));
         let mut rows = Vec::new();
         while from <= to && rows.len() < limit {
             let gap = gaps.after(from).first();
-            let read =
-                self.stored_range(from, gap.map_or(to, |gap| to.min(gap.first - 1)), limit - rows.len());
-            if from <= contiguous && !matches!(read.as_deref(), Ok([first, ..]) if first.number == from) {
-                self.counters.suspect_row.store(from, Ordering::Relaxed);
-            }
-            rows.append(&mut read?);
+            let last = gap.map_or(to, |gap| to.min(gap.first - 1));
+            rows.append(&mut self.stored_range(from, last, limit - rows.len())?);
             let Some(gap) = gap else { break };
             from = gap.last.saturating_add(1);
         }
         Ok(rows)
     }
 
+    /// Like [`Self::range`], but knows no gaps and no anchor.
     fn stored_range(&self, from: u64, to: u64, limit: usize) -> Result<Vec<ChainedRow>, AuditLogError> {
-        self.retry_if_trimmed(|| {
-            let mut rows = self.block_at_or_before(from)?.unwrap_or_default();
-            rows.retain(|row| (from..=to).contains(&row.number));
-            let mut parts = self.database()?.rows.range(key(from.saturating_add(1), 0)..=key(to, u16::MAX));
-            while rows.len() < limit {
-                let Some(first) = parts.next() else { break };
-                let (first_key, value) = first?;
-                rows.extend(
-                    read_block(&first_key, &value, &mut parts)?.into_iter().filter(|row| row.number <= to),
-                );
-            }
-            rows.truncate(limit);
-            Ok(rows)
-        })
+        if from > to {
+            return Ok(Vec::new());
+        }
+        // Rows leave memory after they have reached their file, so this order misses none.
+        let unsynced = self.counters.unsynced.lock().range(from, to, limit);
+        let mut rows = self.segments.range(from, to, limit).inspect_err(|error| {
+            let suspect = if let AuditLogError::CorruptRow(first) = error { *first } else { from };
+            self.counters.suspect_row.store(suspect, Ordering::Relaxed);
+            self.counters.has_suspect.notify_one();
+        })?;
+        rows.extend(unsynced);
+        rows.sort_by_key(|row| row.number);
+        rows.dedup_by_key(|row| row.number);
+        rows.truncate(limit);
+        Ok(rows)
     }
 
     /// Returns a decoded row, or `None` if it is missing or removed.
     pub fn row(&self, number: u64) -> Result<Option<AuditLogRow>, AuditLogError> {
         let row = self.range(number, number, 1)?.into_iter().next();
         row.map(|row| row.decode()).transpose()
-    }
-
-    /// Retries `read` if retention deleted a block mid-read, which would otherwise look like corruption.
-    fn retry_if_trimmed<T>(&self, read: impl Fn() -> Result<T, AuditLogError>) -> Result<T, AuditLogError> {
-        for _ in 0..MAX_READ_RETRIES {
-            match catch_sled_panic(&read) {
-                Err(AuditLogError::CorruptRow(number)) if number <= self.anchor().number => {}
-                done => return done,
-            }
-        }
-        catch_sled_panic(read)
-    }
-
-    /// Returns the last block that starts at or before row `number`.
-    fn block_at_or_before(&self, number: u64) -> Result<Option<Vec<ChainedRow>>, AuditLogError> {
-        let last_part = self.database()?.rows.range(..=key(number, u16::MAX)).next_back().transpose()?;
-        let Some(first) = last_part.and_then(|(key, _)| row_number(&key)) else {
-            return Ok(None);
-        };
-        let mut parts = self.database()?.rows.range(key(first, 0)..=key(first, u16::MAX));
-        let (first_key, value) = parts.next().ok_or(AuditLogError::CorruptRow(first))??;
-        read_block(&first_key, &value, &mut parts).map(Some)
     }
 
     /// Returns the first range of missing rows up to `head`. It does not start inside a recorded gap.
@@ -516,18 +485,24 @@ impl RowReader {
         if self.gaps().containing(number).is_some() {
             return Ok(None);
         }
-        let block = self.retry_if_trimmed(|| self.block_at_or_before(number))?.unwrap_or_default();
-        Ok(block.into_iter().find(|row| row.number == number).map(|row| row.hash))
+        Ok(self.stored_range(number, number, 1)?.pop().map(|row| row.hash))
     }
 
-    /// Returns the end of the batch or recorded gap that follows row `last`, or `None` if the next row is missing.
-    fn contiguous_step(&self, last: u64) -> Result<Option<u64>, AuditLogError> {
-        let next = last.saturating_add(1);
-        if let Some(gap) = self.gaps().containing(next) {
-            return Ok(Some(gap.last));
+    /// Finds the last contiguous row without reading any, and trusts the current one only up to row `trusted`.
+    fn find_contiguous(&self, trusted: u64) {
+        let (catalog, contiguous) = (self.segments.catalog(), &self.counters.last_contiguous_row);
+        let unsynced = self.counters.unsynced.lock();
+        let (gaps, anchor) = (self.gaps(), self.anchor().number);
+        let mut last = contiguous.load(Ordering::Acquire).min(trusted).max(anchor);
+        loop {
+            let next = gaps.skip(catalog.first_missing(last.saturating_add(1)));
+            let reached = if unsynced.contains(next) { next } else { next - 1 };
+            if reached <= last {
+                break;
+            }
+            last = reached;
         }
-        let rows = self.range(next, next.saturating_add(SCAN_ROWS), usize::MAX)?;
-        Ok(consecutive(&rows, next).last().map(|row| row.number))
+        contiguous.store(last, Ordering::Release);
     }
 }
 
@@ -535,13 +510,4 @@ impl RowReader {
 #[must_use]
 pub fn consecutive(rows: &[ChainedRow], first: u64) -> &[ChainedRow] {
     rows.split_at(rows.iter().zip(first..).take_while(|(row, number)| row.number == *number).count()).0
-}
-
-fn encode_anchor(anchor: AuditLogHead) -> Vec<u8> {
-    [anchor.number.to_be_bytes().as_slice(), &anchor.hash].concat()
-}
-
-fn read_anchor(value: &[u8]) -> Option<AuditLogHead> {
-    let (number, hash) = value.split_first_chunk::<8>()?;
-    Some(AuditLogHead { number: u64::from_be_bytes(*number), hash: hash.try_into().ok()? })
 }

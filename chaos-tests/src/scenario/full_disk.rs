@@ -102,6 +102,10 @@ async fn log_in_with_full_disks(
         wait::pause(LOGIN_PAUSE).await;
         if cluster.stopped()?.is_empty() {
             for (id, earlier) in &earlier_failures {
+                // Rows can wait in memory for a minute, but a verification stores them first, and fails with that.
+                if let Some(client) = node_clients.iter().find(|client| client.node == Some(*id)) {
+                    let _ = client.client().verify_history_with_gaps(cluster.url(*id)?, 1).await;
+                }
                 ensure!(
                     cluster.metric(*id, WRITE_FAILURES).await? > *earlier,
                     "node {id} reports no failure"

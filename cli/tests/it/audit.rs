@@ -187,16 +187,19 @@ fn lost_rows_become_a_gap_that_verification_keeps_naming() {
 fn unwritable_audit_log_is_reported_until_the_node_has_recovered() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "site", 1);
-    let blobs = env.directory.join("node-1/data/history/blobs");
-    std::fs::remove_dir(&blobs).unwrap();
-    std::fs::write(&blobs, b"").unwrap();
+    let (segments, moved) = (env.directory.join("node-1/data/history/segments"), temp.path().join("moved"));
+    std::fs::rename(&segments, &moved).unwrap();
+    std::fs::write(&segments, b"").unwrap();
+    // A verification stores the rows that would otherwise wait in memory for a minute.
+    assert!(!env.output(&["audit", "verify"]).status.success());
     let says = |command: &[&str], text| {
         let output = env.output(command);
         (stdout(&output) + &stderr(&output)).contains(text)
     };
     wait_until("the doctor reports it", || says(&["doctor", "--json"], "audit_log_unwritable"));
     assert!(says(&["cluster", "status"], "cannot be written"));
-    std::fs::remove_file(blobs).unwrap();
+    std::fs::remove_file(&segments).unwrap();
+    std::fs::rename(moved, segments).unwrap();
     wait_until("the node recovers", || !says(&["cluster", "status"], "cannot be written"));
     env.run_ok(&["audit", "verify"]);
 }

@@ -28,7 +28,7 @@ const AGE_TRIM_INTERVAL_MS: u64 = 3_600_000;
 /// Maximum number of rows to remove per transaction.
 const TRIM_BATCH_ROWS: usize = 1_000_000;
 const DAY_MS: u64 = 86_400_000;
-/// Minimum number of rows (about 400 MB) to keep when disk space is low. Pruning further would free little space.
+/// Minimum number of rows (about 150 MB) to keep when disk space is low. Pruning further would free little space.
 const RETAINED_ROWS_MIN: u64 = 1_000_000;
 /// Number of rows to read per batch.
 const READ_BATCH_ROWS: usize = 1000;
@@ -76,7 +76,7 @@ impl LeaderJob for Retention {
 /// Returns the row limit that applies while the disk is almost full.
 ///
 /// The log is capped at the number of rows it had when space ran low, or at one million if that is higher. It then
-/// stops growing on disk, because sled reuses the space freed by removed rows.
+/// stops growing on disk, because the files of removed rows are deleted.
 fn low_disk_row_limit(node: &Node, previous: Option<u64>) -> Option<u64> {
     let space = node.store().disk_space().filter(DiskSpace::is_low)?;
     let state = node.store().view();

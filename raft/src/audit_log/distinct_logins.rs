@@ -14,7 +14,8 @@ use tessera_core::record::TokenType;
 use tessera_core::time::UnixMillis;
 
 use super::login_rollup::decode_column;
-use super::search_index::{Segment, kind_code, segment_of};
+use super::search_index::{Segment, kind_code};
+use super::segments::segment_of;
 use super::{AuditLogError, RowReader};
 
 /// Applies separately to accepted logins and to the others, so that an attack cannot displace real logins.

@@ -62,7 +62,11 @@ impl AuditLog {
         }
         self.reader.index.clear();
         self.reader.rollups.clear();
-        // After a failure, the writer scans when it stores the next row.
-        let _ = self.write(|store| store.scan_after(u64::MAX));
+        self.reader.find_contiguous(u64::MAX);
+        // This fails only if the writer has exited, and the indexer with it.
+        let _ = self.call(|writer| {
+            writer.changed(Vec::new());
+            Ok(())
+        });
     }
 }

@@ -16,7 +16,8 @@ use tessera_core::audit::login_outcome::{LoginOutcome, LoginResult};
 use tessera_core::audit::search::{Column, RowKind};
 use tessera_core::time::UnixMillis;
 
-use super::search_index::{Segment, kind_code, row_range, segment_of};
+use super::search_index::{Segment, kind_code};
+use super::segments::{row_range, segment_of};
 use super::{AuditLogError, RowReader};
 
 const HOUR_MS: u64 = 3_600_000;

@@ -1,75 +1,66 @@
 //! Checks rows against the chain, stores them and removes them. Only the writer thread does this.
 
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use super::block::{key, put_blocks};
-use super::{
-    ANCHOR_KEY, AuditLogError, AuditLogHead, CONTIGUOUS_KEY, ChainHash, ChainedRow, RowReader,
-    catch_sled_panic, encode_anchor, next_chain_hash,
-};
-
-/// Keys deleted per batch. Kept small so that appends are not delayed.
-const DELETE_BATCH_KEYS: usize = 256;
-/// Batches read at a time to find the last contiguous row, for the same reason.
-const SCAN_BATCHES: usize = 10;
+use super::conversion::{Mirror, undo_compaction};
+use super::search_index::Index;
+use super::segments::{Segments, segment_of};
+use super::{AuditLogError, AuditLogHead, ChainHash, ChainedRow, RowReader, files, next_chain_hash};
 
 pub(super) struct RowStore {
-    reader: RowReader,
-    has_unsynced_writes: bool,
-    /// The last stored row. A row that directly follows it can be appended without any database lookups.
-    tail: AuditLogHead,
-    /// Blocks that start before this row are pending deletion.
-    remove_below: u64,
-    /// Whether more rows may directly follow the last one that is known to be contiguous.
-    is_scanning: bool,
+    dir: PathBuf,
+    pub(super) reader: RowReader,
+    mirror: Option<Mirror>,
     /// The most recent anchor that did not match the hash chain. Stored so that the mismatch is reported only once.
     rejected_anchor: u64,
+    _lock: File,
 }
 
 impl RowStore {
-    pub(super) fn new(reader: RowReader) -> Result<Self, AuditLogError> {
-        Ok(Self {
-            tail: reader.tail()?,
-            remove_below: reader.anchor().number.saturating_add(1),
-            is_scanning: true,
-            rejected_anchor: 0,
-            has_unsynced_writes: false,
-            reader,
-        })
+    pub(super) fn open(dir: &Path) -> Result<Self, AuditLogError> {
+        let lock = files::lock(dir)?;
+        undo_compaction(dir)?;
+        let segments = Arc::new(Segments::open(dir)?);
+        let mirror = Mirror::convert(dir, &segments)?;
+        let index = Arc::new(Index::new(dir.with_extension("index")));
+        let reader = RowReader { segments, index, counters: Arc::default(), rollups: Arc::default() };
+        reader.counters.has_old_database.store(mirror.is_some(), Ordering::Relaxed);
+        let store = Self { dir: dir.to_owned(), reader, mirror, rejected_anchor: 0, _lock: lock };
+        let tail = store.read_tail()?;
+        store.reader.counters.unsynced.lock().advance_tail(tail);
+        store.publish_anchor();
+        Ok(store)
     }
 
-    pub(super) const fn has_background_work(&self) -> bool {
-        self.is_scanning || self.remove_below > 0
-    }
-
-    pub(super) fn background_step(&mut self) -> Result<(), AuditLogError> {
-        if self.is_scanning {
-            self.scan_after(u64::MAX)?;
+    fn read_tail(&self) -> Result<AuditLogHead, AuditLogError> {
+        loop {
+            let number = self.reader.segments.last_row();
+            match self.reader.segments.range(number, number, 1) {
+                Err(AuditLogError::CorruptRow(row)) => self.discard_damaged(row)?,
+                rows => {
+                    let tail = rows?.pop().map(|row| AuditLogHead { number, hash: row.hash });
+                    return Ok(tail.unwrap_or_default());
+                }
+            }
         }
-        if self.remove_below > 0 { self.delete_batch() } else { Ok(()) }
     }
 
-    /// Looks for the last contiguous row, trusting the current one only up to row `trusted`.
-    pub(super) fn scan_after(&mut self, trusted: u64) -> Result<(), AuditLogError> {
-        let contiguous = &self.reader.counters.last_contiguous_row;
-        let mut last = contiguous.load(Ordering::Acquire).min(trusted).max(self.reader.anchor().number);
-        for _ in 0..SCAN_BATCHES {
-            let next = self.reader.contiguous_step(last)?;
-            self.is_scanning = next.is_some();
-            let Some(next) = next else { break };
-            last = next;
-        }
-        contiguous.store(last, Ordering::Release);
-        Ok(())
+    fn publish_anchor(&self) {
+        let (anchor, counters) = (self.reader.segments.anchor(), &self.reader.counters);
+        *counters.anchor.lock() = anchor;
+        counters.unsynced.lock().advance_tail(anchor);
+        self.reader.find_contiguous(u64::MAX);
     }
 
-    /// Verifies rows against the chain and stores the valid ones. If `strict`, one invalid or unverifiable row fails
-    /// the whole batch.
-    pub(super) fn store(&mut self, rows: &[ChainedRow], strict: bool) -> Result<(), AuditLogError> {
-        let mut batch = sled::Batch::default();
+    /// Verifies rows against the chain and makes the valid ones readable. If `strict`, one invalid or unverifiable row
+    /// fails the whole batch.
+    pub(super) fn accept(&self, rows: &[ChainedRow], strict: bool) -> Result<(), AuditLogError> {
         let mut hashes: BTreeMap<u64, ChainHash> = BTreeMap::new();
-        let mut accepted = Vec::with_capacity(rows.len());
+        let mut accepted = Vec::new();
         for row in rows {
             match self.check(row, &hashes, strict) {
                 Ok(RowStatus::New) => {}
@@ -82,40 +73,11 @@ impl RowStore {
                 Err(error) => return Err(error),
             }
             hashes.insert(row.number, row.hash);
-            accepted.push(row);
+            accepted.push(row.clone());
         }
-        if hashes.is_empty() {
-            return Ok(());
-        }
-        put_blocks(&mut batch, accepted)?;
-        catch_sled_panic(|| Ok(self.reader.database()?.rows.apply_batch(batch)?))?;
-        self.has_unsynced_writes = true;
-        let complete = self.reader.counters.last_contiguous_row.load(Ordering::Acquire);
-        let first_new = hashes.first_key_value().map_or(0, |(number, _)| *number);
-        let before = self.tail;
-        if let Some((number, hash)) = hashes.last_key_value()
-            && *number > self.tail.number
-        {
-            self.tail = AuditLogHead { number: *number, hash: *hash };
-        }
-        // Fast path: the new rows extend a contiguous tail, so no scan for gaps is needed.
-        let is_contiguous = complete == before.number
-            && Some(first_new) == before.number.checked_add(1)
-            && before.number.saturating_add(hashes.len() as u64) == self.tail.number;
-        if !is_contiguous {
-            return self.scan_after(complete);
-        }
-        self.reader.counters.last_contiguous_row.store(self.tail.number, Ordering::Release);
+        self.reader.counters.unsynced.lock().insert(accepted);
+        self.reader.find_contiguous(u64::MAX);
         Ok(())
-    }
-
-    /// Returns the previous hash if `row` directly follows the last stored or pending row.
-    fn follows_tail(&self, row: &ChainedRow, pending: &BTreeMap<u64, ChainHash>) -> Option<ChainHash> {
-        let (number, hash) = match pending.last_key_value() {
-            Some((number, hash)) if *number > self.tail.number => (*number, *hash),
-            _ => (self.tail.number, self.tail.hash),
-        };
-        (number.checked_add(1) == Some(row.number)).then_some(hash)
     }
 
     fn check(
@@ -141,13 +103,6 @@ impl RowStore {
             && self.reader.gaps().containing(number + 1).is_some_and(|gap| gap.previous_hash != row.hash)
         {
             return Err(mismatch());
-        }
-        if let Some(previous) = self.follows_tail(row, pending) {
-            return if next_chain_hash(&previous, number, &row.bytes) == row.hash {
-                Ok(RowStatus::New)
-            } else {
-                Err(mismatch())
-            };
         }
         let gaps = self.reader.gaps();
         if gaps.containing(number).is_some() {
@@ -177,8 +132,25 @@ impl RowStore {
         Ok(RowStatus::New)
     }
 
+    /// Stores the accepted rows durably, and returns them.
+    pub(super) fn sync(&mut self) -> Result<Vec<ChainedRow>, AuditLogError> {
+        let RowReader { segments, counters, .. } = &self.reader;
+        let rows = counters.unsynced.lock().range(0, u64::MAX, usize::MAX);
+        if rows.is_empty() {
+            return Ok(rows);
+        }
+        files::check_space(&self.dir, 0)?;
+        // The mirror goes first, because log replay would not add a row to it that the segments have.
+        if let Some(mirror) = &mut self.mirror {
+            mirror.write(segments, |database| database.insert(&rows))?;
+        }
+        segments.append(&rows)?;
+        counters.unsynced.lock().remove(&rows);
+        Ok(rows)
+    }
+
     /// Advances the anchor, which marks the end of the trimmed part of the audit log. The rows up to the anchor are
-    /// deleted later.
+    /// deleted by [`Self::tidy`].
     pub(super) fn trim(&mut self, anchor: AuditLogHead) -> Result<(), AuditLogError> {
         if anchor.number <= self.reader.anchor().number {
             return Ok(());
@@ -194,60 +166,41 @@ impl RowStore {
             }
             return Err(AuditLogError::ChainMismatch(anchor.number));
         }
-        // Persist the anchor before deleting rows. Otherwise a crash would leave a gap that no peer can fill.
-        let database = self.reader.database()?;
-        catch_sled_panic(|| Ok(database.meta.insert(ANCHOR_KEY, encode_anchor(anchor))?))?;
-        database.sync()?;
-        *self.reader.counters.anchor.lock() = anchor;
-        self.remove_below = anchor.number.saturating_add(1);
-        if self.tail.number <= anchor.number {
-            self.tail = anchor;
-        }
-        self.scan_after(u64::MAX)
+        self.reader.segments.set_anchor(anchor)?;
+        self.publish_anchor();
+        Ok(())
     }
 
-    /// Deletes one batch of rows before the anchor, rewriting the block that straddles it.
-    fn delete_batch(&mut self) -> Result<(), AuditLogError> {
-        let first_kept = self.remove_below;
-        let boundary_block =
-            catch_sled_panic(|| self.reader.block_at_or_before(first_kept))?.unwrap_or_default();
-        let removed = catch_sled_panic(|| {
-            let mut batch = sled::Batch::default();
-            if boundary_block.last().is_some_and(|last| last.number >= first_kept)
-                && boundary_block.first().is_some_and(|first| first.number < first_kept)
-            {
-                put_blocks(
-                    &mut batch,
-                    boundary_block.iter().filter(|row| row.number >= first_kept).collect(),
-                )?;
-            }
-            let mut count = 0;
-            // Delete in reverse order, so that the block containing the anchor is rewritten in the first batch.
-            for old in
-                self.reader.database()?.rows.range(..key(first_kept, 0)).keys().rev().take(DELETE_BATCH_KEYS)
-            {
-                batch.remove(old?);
-                count += 1;
-            }
-            self.reader.database()?.rows.apply_batch(batch)?;
-            Ok(count)
-        })?;
-        self.has_unsynced_writes |= removed > 0;
-        if removed < DELETE_BATCH_KEYS {
-            self.remove_below = 0;
+    /// Deletes removed rows and rewrites at most one segment. Returns true if there may be more to do.
+    pub(super) fn tidy(&mut self) -> Result<bool, AuditLogError> {
+        let segments = &self.reader.segments;
+        segments.delete_expired()?;
+        if let Some(segment) = segments.next_to_rewrite() {
+            return self.rewrite(segment).map(|()| true);
         }
-        self.sync()
+        let Some(mirror) = &mut self.mirror else { return Ok(false) };
+        mirror.write(segments, |database| database.trim(segments.anchor()))
     }
 
-    pub(super) fn sync(&mut self) -> Result<(), AuditLogError> {
-        if !self.has_unsynced_writes {
-            return Ok(());
+    /// Drops the unreadable blocks from the segment with row `number`, so that the repair task fetches their rows.
+    pub(super) fn discard_damaged(&self, number: u64) -> Result<(), AuditLogError> {
+        self.rewrite(segment_of(number))
+    }
+
+    fn rewrite(&self, segment: u64) -> Result<(), AuditLogError> {
+        self.reader.segments.rewrite(segment, || {
+            self.reader.counters.chain_mismatches.fetch_add(1, Ordering::Relaxed);
+            self.reader.find_contiguous(0);
+        })
+    }
+
+    pub(super) fn delete_old_database(&mut self) -> Result<(), AuditLogError> {
+        if let Some(mut mirror) = self.mirror.take() {
+            self.reader.counters.has_old_database.store(false, Ordering::Relaxed);
+            // After a failure, the next start finds the rest.
+            mirror.delete()?;
+            tracing::info!("deleted the audit log database of the previous release");
         }
-        let complete = self.reader.counters.last_contiguous_row.load(Ordering::Acquire).to_be_bytes();
-        let database = self.reader.database()?;
-        catch_sled_panic(|| Ok(database.meta.insert(CONTIGUOUS_KEY, &complete)?))?;
-        database.sync()?;
-        self.has_unsynced_writes = false;
         Ok(())
     }
 }

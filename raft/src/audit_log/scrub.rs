@@ -1,34 +1,37 @@
-//! Reads all stored rows after startup and once a day, because sled notices a corrupt page only when it is read.
+//! Reads all stored rows after startup and once a day, because a damaged block is noticed only when it is read.
 //!
-//! Rows that have disappeared are left to the repair task. A corrupt database is rewritten without the unreadable rows.
+//! Its segment is then rewritten without it, and the repair task fetches the rows.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout_at};
 
-use super::{AuditLog, AuditLogError, SALVAGE_INTERVAL};
+use super::{AuditLog, AuditLogError};
 
 const PASS_INTERVAL: Duration = Duration::from_secs(86_400);
 /// Together, these limit a pass to 40,000 rows a second.
-const STEPS_PER_CHECK: usize = 4;
+const ROWS_PER_CHECK: usize = 4000;
 const CHECK_PAUSE: Duration = Duration::from_millis(100);
-const IDLE_PAUSE: Duration = Duration::from_secs(1);
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 impl AuditLog {
     pub(crate) async fn scrub_periodically(self: Arc<Self>) {
         let counters = &self.reader.counters;
-        let (mut position, mut pass_started, mut salvaged_at) = (Some(0), Instant::now(), None::<Instant>);
+        let (mut position, mut pass_started) = (Some(0), Instant::now());
         // A position at which a read has failed. It goes first, until it can be read.
         let mut suspect = None;
         loop {
-            sleep(if position.is_some() && suspect.is_none() { CHECK_PAUSE } else { IDLE_PAUSE }).await;
-            if position.is_none() && pass_started.elapsed() >= PASS_INTERVAL {
-                (position, pass_started) = (Some(0), Instant::now());
-            }
+            sleep(if counters.is_unreadable.load(Ordering::Relaxed) { RETRY_PAUSE } else { CHECK_PAUSE })
+                .await;
             suspect = suspect.or_else(|| counters.suspect_row.swap(0, Ordering::Relaxed).checked_sub(1));
-            let Some(after) = suspect.or(position) else { continue };
+            let Some(after) = suspect.or(position) else {
+                if timeout_at(pass_started + PASS_INTERVAL, counters.has_suspect.notified()).await.is_err() {
+                    (position, pass_started) = (Some(0), Instant::now());
+                }
+                continue;
+            };
             match self.run_blocking(move |audit_log| audit_log.check_after(after)).await {
                 Ok(next) => {
                     counters.is_unreadable.store(false, Ordering::Relaxed);
@@ -36,41 +39,25 @@ impl AuditLog {
                         position = next;
                     }
                 }
-                Err(_) if self.reader.check_writable().is_err() => {}
                 Err(error) => {
                     suspect = Some(after);
                     if !counters.is_unreadable.swap(true, Ordering::Relaxed) {
                         counters.chain_mismatches.fetch_add(1, Ordering::Relaxed);
                         tracing::error!(after, %error, "stored audit log rows are unreadable");
                     }
-                    if error.is_corruption() && salvaged_at.is_none_or(|at| at.elapsed() >= SALVAGE_INTERVAL)
-                    {
-                        // The writer rewrites the database when it meets such an error, and returns that error.
-                        let _ = self.run_blocking(|audit_log| audit_log.write(|_| Err(error))).await;
-                        salvaged_at = Some(Instant::now());
-                    }
                 }
             }
         }
     }
 
-    /// Reads some rows after row `last`. Returns the last of them, or `None` at the end of the contiguous rows.
-    fn check_after(&self, mut last: u64) -> Result<Option<u64>, AuditLogError> {
-        self.reader.check_writable()?;
-        for _ in 0..STEPS_PER_CHECK {
-            if last >= self.reader.status().contiguous_up_to {
-                return Ok(None);
+    /// Reads some rows after row `last`. Returns where to continue, or `None` at the end.
+    fn check_after(&self, last: u64) -> Result<Option<u64>, AuditLogError> {
+        let first = last.max(self.reader.anchor().number).saturating_add(1);
+        loop {
+            match self.reader.segments.range(first, u64::MAX, ROWS_PER_CHECK) {
+                Err(AuditLogError::CorruptRow(row)) => self.write(move |store| store.discard_damaged(row))?,
+                rows => return Ok(rows?.last().map(|row| row.number)),
             }
-            let next = self.reader.contiguous_step(last)?;
-            let Some(next) =
-                next.or_else(|| Some(self.reader.anchor().number).filter(|anchor| *anchor > last))
-            else {
-                self.reader.counters.chain_mismatches.fetch_add(1, Ordering::Relaxed);
-                tracing::error!(after = last, "stored audit log rows have disappeared");
-                return self.write(move |store| store.scan_after(last)).map(|()| None);
-            };
-            last = next;
         }
-        Ok(Some(last))
     }
 }

@@ -8,7 +8,8 @@ use tessera_core::audit::search::{
 };
 use tessera_core::time::UnixMillis;
 
-use super::search_index::{Segment, kind_code, segment_of};
+use super::search_index::{Segment, kind_code};
+use super::segments::segment_of;
 use super::{AuditLogError, RowReader};
 
 /// Limit on page offset plus page size when sorting by a text column.

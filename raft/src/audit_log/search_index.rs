@@ -3,17 +3,14 @@
 //! Rows are grouped into segments of 65,536, and every text column is dictionary-encoded. A search matches its pattern
 //! against a segment's distinct values once, then only compares IDs.
 //!
-//! The index is derived entirely from the rows. Segment boundaries are fixed. A full segment is an immutable file next
-//! to the database, and is rebuilt if it is missing, corrupt or does not match the stored rows. The active segment is
-//! in memory and takes only contiguous rows, so log replay does not affect it. Searches skip rows removed by retention,
-//! and fully expired segments are deleted.
+//! The index is derived entirely from the rows, and its segments cover the same ranges as their files. A full segment is
+//! kept in sled. If it is missing, corrupt or does not match the stored rows, whoever needs it rebuilds it first, so no
+//! result is ever incomplete. The active segment is in memory and takes only contiguous rows, so log replay does not
+//! affect it. Searches skip rows removed by retention, and fully expired segments are deleted.
 
 use std::collections::{BTreeMap, HashMap};
-use std::fs;
-use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -21,20 +18,19 @@ use tessera_core::audit::GenericAuditLogRow;
 use tessera_core::audit::search::{Column, Condition, RowKind, TEXT_COLUMNS, text_columns};
 use tessera_core::time::UnixMillis;
 
+use super::index_store::IndexStore;
+use super::segments::{row_range, segment_of};
 use super::{AuditLogError, ChainHash, ChainedRow, RowReader, consecutive};
 use crate::format::codec;
 use crate::format::codec::zero_copy::Reader;
-use crate::storage::disk::io_error;
 
-/// Rows per segment. Row offsets and dictionary IDs must fit in 16 bits.
-pub(super) const SEGMENT_ROWS: u64 = if cfg!(test) { 64 } else { 1 << 16 };
 /// Memory budget for cached segments. The oldest are evicted first.
 const CACHE_BYTES: usize = 128 * 1024 * 1024;
 const ROWS_PER_READ: usize = 2048;
 /// The value in [`Segment::kinds`] of a row that is recorded as lost. No search matches it.
 const LOST_KIND: u8 = u8::MAX;
 const ZSTD_LEVEL: i32 = 1;
-/// File signature. The last character is the format version.
+/// The start of a stored segment. The last character is the format version.
 const MAGIC: &[u8; 8] = b"tessidx1";
 
 /// A dictionary-encoded column.
@@ -172,17 +168,6 @@ impl SegmentBuilder {
     }
 }
 
-/// Returns the segment that contains row `number`.
-pub(super) const fn segment_of(number: u64) -> u64 {
-    number.saturating_sub(1) / SEGMENT_ROWS
-}
-
-/// Returns the row numbers that a segment covers.
-pub(super) const fn row_range(segment: u64) -> RangeInclusive<u64> {
-    let before = segment.saturating_mul(SEGMENT_ROWS);
-    before.saturating_add(1)..=before.saturating_add(SEGMENT_ROWS)
-}
-
 #[derive(Debug, Default)]
 struct Segments {
     /// The segment being filled, or `None` before indexing starts.
@@ -207,23 +192,14 @@ impl Segments {
 
 #[derive(Debug)]
 pub(super) struct Index {
-    dir: PathBuf,
+    pub(super) store: IndexStore,
     segments: Mutex<Segments>,
-    /// Temporary file for writing segments. Locked because searches and the indexer both use it.
-    temp_path: Mutex<PathBuf>,
-    stopping: AtomicBool,
 }
 
 impl Index {
     /// Creates an index in `dir`. The directory is created lazily.
     pub(super) fn new(dir: PathBuf) -> Self {
-        let temporary = Mutex::new(dir.join("new"));
-        Self { dir, temp_path: temporary, segments: Mutex::default(), stopping: AtomicBool::new(false) }
-    }
-
-    /// Cancels background indexing.
-    pub(super) fn stop(&self) {
-        self.stopping.store(true, Ordering::Relaxed);
+        Self { store: IndexStore::new(dir), segments: Mutex::default() }
     }
 
     /// Forgets the segments in memory.
@@ -231,19 +207,22 @@ impl Index {
         *self.segments.lock() = Segments::default();
     }
 
-    fn check_stopped(&self) -> Result<(), AuditLogError> {
-        if self.stopping.load(Ordering::Relaxed) { Err(AuditLogError::Closed) } else { Ok(()) }
-    }
-
     /// Indexes the rows added since the last call.
     pub(super) fn catch_up(&self, audit_log: &RowReader) -> Result<(), AuditLogError> {
+        self.feed(audit_log, &[])
+    }
+
+    /// Indexes the rows up to the last of the sorted `rows`, or all if there are none. It reads only the other rows.
+    pub(super) fn feed(&self, audit_log: &RowReader, rows: &[ChainedRow]) -> Result<(), AuditLogError> {
         loop {
-            self.check_stopped()?;
+            self.store.check_open()?;
             let complete = audit_log.status().contiguous_up_to;
             let first_kept = audit_log.anchor().number.saturating_add(1);
             let mut segments = self.segments.lock();
             let next = segments.active.as_ref().map(|active| active.segment.next_row());
-            let next = match next.filter(|next| *next >= first_kept) {
+            // After a repair, the stored segments up to the last row need not be made again.
+            let is_near = |next: &u64| *next >= first_kept && segment_of(*next) + 1 >= segment_of(complete);
+            let next = match next.filter(is_near) {
                 Some(next) => next,
                 None => {
                     // Earlier segments are loaded or built on demand.
@@ -252,12 +231,13 @@ impl Index {
                     first
                 }
             };
+            let complete = rows.last().map_or(complete, |row| row.number.min(complete));
             if next > complete {
                 return Ok(());
             }
             let last = complete.min(*row_range(segment_of(next)).end());
             let Some(active) = &mut segments.active else { return Ok(()) };
-            add_rows(active, audit_log, last)?;
+            add_rows(active, audit_log, rows, last)?;
             if active.segment.next_row() > *row_range(segment_of(next)).end() {
                 let full = SegmentBuilder::new(active.segment.next_row());
                 let full = Arc::new(std::mem::replace(active, full).segment);
@@ -272,26 +252,23 @@ impl Index {
         self.segments.lock().active.as_ref().map_or(0, |active| segment_of(active.segment.first))
     }
 
-    /// Builds missing segment files and deletes fully expired ones.
-    pub(super) fn maintain_files(&self, audit_log: &RowReader) -> Result<(), AuditLogError> {
+    /// Deletes fully expired segments and stores the missing ones.
+    pub(super) fn maintain(&self, audit_log: &RowReader) -> Result<(), AuditLogError> {
         let first = segment_of(audit_log.anchor().number.saturating_add(1));
+        self.segments.lock().full_segments.retain(|known, _| *known >= first);
+        self.store.delete_before(first)?;
         for number in first..self.active_segment() {
-            self.check_stopped()?;
-            if !self.path(number).exists() {
-                self.full_segment(number, audit_log)?;
-            }
-        }
-        let Ok(files) = fs::read_dir(&self.dir) else { return Ok(()) };
-        for path in files.filter_map(Result::ok).map(|file| file.path()) {
-            let number = path.file_name().and_then(|name| u64::from_str_radix(name.to_str()?, 16).ok());
-            if number.is_some_and(|number| number < first) {
-                self.segments.lock().full_segments.retain(|known, _| *known >= first);
-                if let Err(error) = fs::remove_file(&path) {
-                    tracing::debug!(path = %path.display(), error = %error, "failed to delete an index segment");
-                }
+            if !self.store.contains(number)? {
+                // A cached copy may have removed rows.
+                self.try_write(number, &self.build(number, audit_log)?)?;
             }
         }
         Ok(())
+    }
+
+    /// Takes all values of removed rows off the disk. The segment that they share with others is then missing.
+    pub(super) fn purge(&self, audit_log: &RowReader) -> Result<(), AuditLogError> {
+        self.store.purge(segment_of(audit_log.anchor().number) + 1..self.active_segment())
     }
 
     pub(super) fn with_segment<T>(
@@ -311,14 +288,14 @@ impl Index {
         Ok(f(&*self.full_segment(number, audit_log)?))
     }
 
-    /// Like [`Self::with_segment`], but does not keep a segment file in memory after reading it.
+    /// Like [`Self::with_segment`], but does not keep a stored segment in memory after reading it.
     pub(super) fn with_segment_uncached<T>(
         &self,
         number: u64,
         audit_log: &RowReader,
         f: impl FnOnce(&Segment) -> T,
     ) -> Result<T, AuditLogError> {
-        self.check_stopped()?;
+        self.store.check_open()?;
         let is_in_memory =
             number >= self.active_segment() || self.segments.lock().full_segments.contains_key(&number);
         if !is_in_memory && let Some(segment) = self.read(number, audit_log) {
@@ -327,7 +304,7 @@ impl Index {
         self.with_segment(number, audit_log, f)
     }
 
-    /// Returns a full segment from the cache or its file, or rebuilds it from the rows.
+    /// Returns a full segment from the cache or from sled, or rebuilds it from the rows.
     fn full_segment(&self, number: u64, audit_log: &RowReader) -> Result<Arc<Segment>, AuditLogError> {
         if let Some(cached) = self.segments.lock().full_segments.get(&number) {
             return Ok(cached.clone());
@@ -348,26 +325,22 @@ impl Index {
         let (start, end) = row_range(number).into_inner();
         let mut builder = SegmentBuilder::new(start.max(audit_log.anchor().number.saturating_add(1)));
         while builder.segment.next_row() <= end {
-            self.check_stopped()?;
-            add_rows(&mut builder, audit_log, end)?;
+            self.store.check_open()?;
+            add_rows(&mut builder, audit_log, &[], end)?;
         }
         Ok(builder.segment)
     }
 
-    fn path(&self, number: u64) -> PathBuf {
-        self.dir.join(format!("{number:010x}"))
-    }
-
-    /// Reads a segment file. Returns `None` if it is missing, corrupt or does not match the stored rows.
+    /// Reads a stored segment. Returns `None` if it is missing, corrupt or does not match the stored rows.
     fn read(&self, number: u64, audit_log: &RowReader) -> Option<Segment> {
-        let bytes = fs::read(self.path(number)).ok()?;
+        let bytes = self.store.get(number).ok()?;
         let (magic, rest) = bytes.split_first_chunk::<8>()?;
         let (crc, packed) = rest.split_first_chunk::<4>()?;
         if magic != MAGIC || crc32fast::hash(packed) != u32::from_le_bytes(*crc) {
             return None;
         }
         let mut segment: Segment = codec::decode_plain(&zstd::decode_all(packed).ok()?).ok()?;
-        // A stored file may lack the column of accounts, as its rows then do. Rebuilding them would stall a search.
+        // A stored segment may lack the column of accounts, as its rows then do. Rebuilding them would stall a search.
         if TEXT_COLUMNS.get(segment.columns.len()) == Some(&Column::Account) {
             let rows = vec![0; segment.times.len()];
             segment.columns.push(TextColumn { rows, text: String::new(), ends: vec![0] });
@@ -385,7 +358,7 @@ impl Index {
             .then_some(segment)
     }
 
-    /// Writes a segment file. Failures are only logged, because the segment can be rebuilt.
+    /// Stores a segment. Failures are only logged, because the segment can be rebuilt.
     fn write(&self, number: u64, segment: &Segment) {
         if let Err(error) = self.try_write(number, segment) {
             tracing::warn!(error = %error, "failed to write an audit log index segment");
@@ -393,28 +366,37 @@ impl Index {
     }
 
     fn try_write(&self, number: u64, segment: &Segment) -> Result<(), AuditLogError> {
-        let plain = codec::encode_plain(segment).map_err(|_| AuditLogError::CorruptRow(segment.first))?;
-        let compressed = zstd::encode_all(&*plain, ZSTD_LEVEL).map_err(io_error("compress", &self.dir))?;
+        let compressed = codec::encode_plain(segment)
+            .ok()
+            .and_then(|plain| zstd::encode_all(&*plain, ZSTD_LEVEL).ok())
+            .ok_or(AuditLogError::CorruptRow(segment.first))?;
         let mut bytes = MAGIC.to_vec();
         bytes.extend_from_slice(&crc32fast::hash(&compressed).to_le_bytes());
         bytes.extend_from_slice(&compressed);
-        fs::create_dir_all(&self.dir).map_err(io_error("create", &self.dir))?;
-        let (path, temporary) = (self.path(number), self.temp_path.lock());
-        fs::write(&*temporary, bytes).map_err(io_error("write", &temporary))?;
-        Ok(fs::rename(&*temporary, &path).map_err(io_error("rename", &path))?)
+        self.store.put(number, segment.first, &bytes)
     }
 }
 
-/// Adds the next batch of rows up to `last`. They must be stored or recorded as lost.
-fn add_rows(builder: &mut SegmentBuilder, audit_log: &RowReader, last: u64) -> Result<(), AuditLogError> {
-    let next = builder.segment.next_row();
-    if let Some(gap) = audit_log.gaps().containing(next) {
+/// Adds the next batch of rows up to `last`, from `at_hand` if possible. They must be stored or recorded as lost.
+fn add_rows(
+    builder: &mut SegmentBuilder,
+    audit_log: &RowReader,
+    at_hand: &[ChainedRow],
+    last: u64,
+) -> Result<(), AuditLogError> {
+    let (next, gaps) = (builder.segment.next_row(), audit_log.gaps());
+    if let Some(gap) = gaps.containing(next) {
         (next..=gap.last.min(last)).for_each(|number| builder.add_lost(number));
         return Ok(());
     }
-    let rows = audit_log.range(next, last, ROWS_PER_READ)?;
-    let rows = consecutive(&rows, next);
-    rows.iter().for_each(|row| builder.add(row));
+    let last = gaps.after(next).first().map_or(last, |gap| last.min(gap.first - 1));
+    let read;
+    let mut rows = consecutive(at_hand.split_at(at_hand.partition_point(|row| row.number < next)).1, next);
+    if rows.is_empty() {
+        read = audit_log.range(next, last, ROWS_PER_READ)?;
+        rows = consecutive(&read, next);
+    }
+    rows.iter().take_while(|row| row.number <= last).for_each(|row| builder.add(row));
     if rows.is_empty() { Err(AuditLogError::CorruptRow(next)) } else { Ok(()) }
 }
 

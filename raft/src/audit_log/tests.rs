@@ -1,23 +1,29 @@
 use std::fs;
-use std::time::Instant;
+use std::path::PathBuf;
+use std::time::Duration;
 
 use tessera_core::record::AuditGapV1;
 use tessera_core::state::txn::Revision;
 
 use super::*;
 
+mod damage;
+mod upgrade;
+
 const TEST_TIMEOUT: Duration = Duration::from_secs(60);
+
+fn chain(contents: impl IntoIterator<Item = Vec<u8>>) -> Vec<ChainedRow> {
+    let mut previous = [0; 32];
+    let chain_next = |(number, bytes): (u64, Vec<u8>)| {
+        previous = next_chain_hash(&previous, number, &bytes);
+        ChainedRow { number, bytes, hash: previous }
+    };
+    (1..).zip(contents).map(chain_next).collect()
+}
 
 /// Returns a valid chain of `count` rows.
 fn rows(count: u64) -> Vec<ChainedRow> {
-    let mut previous = [0; 32];
-    (1..=count)
-        .map(|number| {
-            let bytes = format!("row {number}").into_bytes();
-            previous = next_chain_hash(&previous, number, &bytes);
-            ChainedRow { number, bytes, hash: previous }
-        })
-        .collect()
+    chain((1..=count).map(|number| format!("row {number}").into_bytes()))
 }
 
 fn audit_log_with_rows(count: u64) -> (tempfile::TempDir, AuditLog) {
@@ -98,25 +104,74 @@ fn gaps_are_filled_only_with_valid_rows() {
     assert_eq!(reader.verify(1, 99, 99).unwrap().last, head_at(30));
 }
 
+fn segment_path(dir: &Path, segment: u64) -> PathBuf {
+    dir.join(format!("history/segments/{segment:010x}"))
+}
+
+fn reopen(dir: &Path) -> AuditLog {
+    AuditLog::open(&dir.join("history")).unwrap()
+}
+
+fn all_rows(audit_log: &AuditLog) -> Vec<ChainedRow> {
+    audit_log.reader().range(1, u64::MAX, usize::MAX).unwrap()
+}
+
+/// Does at once what the writer does step by step.
+fn tidy(audit_log: &AuditLog) {
+    let work = |store: &mut RowStore| {
+        while store.tidy()? {}
+        Ok(())
+    };
+    audit_log.write(work).unwrap();
+}
+
+/// The bytes were computed with Python's `struct`, `zlib.crc32` and `hashlib`, with LZ4 blocks of literals only.
 #[test]
-fn long_rows_are_split_to_avoid_blob_files() {
+fn stored_format_stays_readable() {
+    let manifest =
+        "7e01120007e77e9e2300000001ba9309d51cd521d53a810a9374b9860d75d607c9956fa412edb7d4b8bdd0b95c0100";
+    let table_and_row_2 = "7e011100ecbe008a040000000102023b7e0110008ff334e62f0000000202292bf01a44ad262c2d2d09673787f1dc8b63\
+        06f22e16535473d0ef4309a59e99a77ed0e500000005726f772032";
+    let appended_row_3 = "7e011000bcfff2682f0000000303292bf01a4009dca93f25ac6c728f968aaf84886665c6a7ab193c4a0b58992e3920af\
+        f3f000000005726f772033";
+    let unhex = |text: &str| -> Vec<u8> {
+        (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
+    };
     let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("history");
-    let audit_log = AuditLog::open(&path).unwrap();
-    let mut previous = [0; 32];
-    let long: Vec<ChainedRow> = (1..=64u64)
-        .map(|number| {
-            let length = 1 + 1024 * usize::try_from(number).unwrap();
-            let bytes = vec![u8::try_from(number).unwrap(); length];
-            previous = next_chain_hash(&previous, number, &bytes);
-            ChainedRow { number, bytes, hash: previous }
-        })
-        .collect();
-    audit_log.append(long.clone()).unwrap();
-    drop(audit_log);
-    let audit_log = AuditLog::open(&path).unwrap();
-    assert_eq!(audit_log.reader().range(1, 64, 100).unwrap(), long);
-    assert_eq!(fs::read_dir(path.join("blobs")).unwrap().count(), 0);
+    fs::create_dir_all(dir.path().join("history/segments")).unwrap();
+    fs::write(dir.path().join("history/segments/manifest"), unhex(manifest)).unwrap();
+    fs::write(segment_path(dir.path(), 0), [unhex(table_and_row_2), unhex(appended_row_3)].concat()).unwrap();
+    let audit_log = reopen(dir.path());
+    assert_eq!((audit_log.reader().anchor(), all_rows(&audit_log)), (head_at(1), rows(3).split_off(1)));
+    assert!(!audit_log.reader.segments.is_damaged(0));
+}
+
+#[test]
+fn applied_rows_are_readable_at_once_and_stored_on_a_flush() {
+    let (dir, audit_log) = audit_log_with_rows(5);
+    let (reader, all) = (audit_log.reader(), rows(10));
+    audit_log.append_applied(all[5..8].to_vec()).unwrap();
+    assert_eq!((all_rows(&audit_log), reader.status().contiguous_up_to), (rows(8), 8));
+    // A row that does not continue the chain gets the full check, and so do replayed ones.
+    audit_log.append_applied(vec![ChainedRow { hash: [1; 32], ..all[8].clone() }]).unwrap();
+    audit_log.append_applied(all.clone()).unwrap();
+    audit_log.drain().unwrap();
+    assert_eq!((reader.status().chain_mismatches, reader.status().contiguous_up_to), (1, 10));
+    assert_eq!(reader.segments.last_row(), 5);
+    audit_log.flush().unwrap();
+    let stored = Segments::open(&dir.path().join("history")).unwrap();
+    assert_eq!(stored.range(1, 99, 99).unwrap(), all);
+}
+
+#[test]
+fn enough_applied_rows_are_stored_without_a_flush() {
+    let (_dir, audit_log) = audit_log_with_rows(0);
+    let all = chain([vec![1], vec![2; SYNC_BYTES]]);
+    all.iter().for_each(|row| audit_log.append_applied(vec![row.clone()]).unwrap());
+    let segments = &audit_log.reader.segments;
+    wait_for("the rows are stored", || segments.last_row() == 2);
+    assert!(segments.bytes() < SYNC_BYTES as u64 / 10, "the rows are compressed");
+    assert_eq!(segments.range(1, 2, 2).unwrap(), all);
 }
 
 #[test]
@@ -133,98 +188,15 @@ fn open_waits_for_directory_lock() {
 }
 
 #[test]
-fn corrupt_row_fails_hash_check() {
-    let (_dir, audit_log) = audit_log_with_rows(9);
-    let reader = audit_log.reader();
-    // All rows are in one block, whose last byte belongs to the last row.
-    let mut value = reader.database().unwrap().rows.get(key(1, 0)).unwrap().unwrap().to_vec();
-    *value.last_mut().unwrap() ^= 1;
-    reader.database().unwrap().rows.insert(key(1, 0), value).unwrap();
-    assert_eq!(reader.verify(1, 9, 9).unwrap().error, Some(ChainError::Modified(9)));
-}
-
-#[test]
 fn packed_rows_are_readable_individually() {
-    let (_dir, audit_log) = audit_log_with_rows(2000);
-    let (reader, all) = (audit_log.reader(), rows(2000));
-    assert!(reader.database().unwrap().rows.len() < 100, "{} keys", reader.database().unwrap().rows.len());
-    for number in [1, 2, 70, 71, 999, 1000, 1001, 1999, 2000] {
-        let at = usize::try_from(number).unwrap() - 1;
-        assert_eq!(reader.range(number, number, 1).unwrap(), all[at..=at]);
-        assert_eq!(reader.hash(number).unwrap(), Some(all[at].hash));
+    let (_dir, audit_log) = audit_log_with_rows(200);
+    let (reader, all) = (audit_log.reader(), rows(200));
+    for row in &all {
+        assert_eq!(reader.range(row.number, row.number, 1).unwrap(), std::slice::from_ref(row));
+        assert_eq!(reader.hash(row.number).unwrap(), Some(row.hash));
     }
-    assert_eq!(reader.range(2001, u64::MAX, 9).unwrap(), []);
-    assert_eq!(reader.range(990, 1010, 5).unwrap(), all[989..994]);
-}
-
-#[test]
-fn corrupt_database_is_moved_aside() {
-    let (dir, audit_log) = audit_log_with_rows(9);
-    drop(audit_log);
-    let path = dir.path().join("history");
-    fs::write(path.join("conf"), b"not sled's configuration").unwrap();
-    let audit_log = AuditLog::open(&path).unwrap();
-    assert_eq!(audit_log.reader().first_gap(9).unwrap(), Some(1..=9));
-    assert!(path.with_extension("damaged-1").join("conf").exists());
-    audit_log.insert_verified(rows(9)).unwrap();
-    assert_eq!(audit_log.reader().verify(1, 99, 99).unwrap().last, head_at(9));
-}
-
-/// sled writes a snapshot on every open. A full disk leaves that file empty, and a power failure truncates it.
-#[test]
-fn truncated_sled_snapshot_loses_no_rows() {
-    let (dir, audit_log) = audit_log_with_rows(2000);
-    drop(audit_log);
-    let path = dir.path().join("history");
-    for corrupt_file in ["snap.7FFFFFFFFFFFFFFF.generating", "snap.7FFFFFFFFFFFFFFF"] {
-        fs::write(path.join(corrupt_file), b"").unwrap();
-        let audit_log = AuditLog::open(&path).unwrap();
-        assert!(!path.with_extension("damaged-1").exists(), "{corrupt_file}");
-        let rows = audit_log.reader().range(1, u64::MAX, 3000).unwrap();
-        assert_eq!(rows.len(), 2000, "{corrupt_file}");
-        assert!(!path.join(corrupt_file).exists());
-    }
-}
-
-fn size_on_disk(path: &Path) -> u64 {
-    let metadata = fs::metadata(path).unwrap();
-    if metadata.is_file() {
-        return metadata.len();
-    }
-    fs::read_dir(path).unwrap().map(|entry| size_on_disk(&entry.unwrap().path())).sum()
-}
-
-#[test]
-fn restart_reclaims_space_of_removed_rows() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("history");
-    let audit_log = AuditLog::open(&path).unwrap();
-    let (mut all, mut hash) = (Vec::new(), ChainHash::default());
-    for number in 1..=6000 {
-        let bytes = Sha256::digest(hash).repeat(64);
-        hash = next_chain_hash(&hash, number, &bytes);
-        all.push(ChainedRow { number, bytes, hash });
-    }
-    for rows in all.chunks(1000) {
-        audit_log.insert_verified(rows.to_vec()).unwrap();
-    }
-    let last = all[5499].clone();
-    audit_log.trim(AuditLogHead { number: last.number, hash: last.hash }).unwrap();
-    audit_log.flush().unwrap();
-    drop(audit_log);
-    let before = size_on_disk(&path);
-    let audit_log = AuditLog::open(&path).unwrap();
-    let left = audit_log.reader().range(1, u64::MAX, 6000).unwrap();
-    assert_eq!(left, all[5500..]);
-    assert_eq!(audit_log.reader().verify(1, 6000, 9000).unwrap().error, None);
-    drop(audit_log);
-    assert!(size_on_disk(&path) < before / 2, "{} of {before} bytes", size_on_disk(&path));
-    assert!(!dir.path().join("history.new").exists() && !dir.path().join("history.old").exists());
-    // Simulate a crash during the swap.
-    fs::rename(&path, dir.path().join("history.old")).unwrap();
-    fs::create_dir(dir.path().join("history.new")).unwrap();
-    let audit_log = AuditLog::open(&path).unwrap();
-    assert_eq!(audit_log.reader().range(1, u64::MAX, 6000).unwrap(), all[5500..]);
+    assert_eq!(reader.range(201, u64::MAX, 9).unwrap(), []);
+    assert_eq!(reader.range(62, 100, 5).unwrap(), all[61..66]);
 }
 
 fn head_at(number: u64) -> AuditLogHead {
@@ -240,29 +212,43 @@ fn wait_for(description: &str, mut condition: impl FnMut() -> bool) {
 }
 
 #[test]
-fn trimmed_audit_log_verifies_from_anchor() {
-    let (dir, audit_log) = audit_log_with_rows(2000);
-    let all = rows(2000);
-    audit_log.trim(head_at(1234)).unwrap();
+fn trimmed_rows_leave_the_disk_and_the_rest_verifies_from_the_anchor() {
+    let (dir, audit_log) = audit_log_with_rows(300);
+    let all = rows(300);
+    audit_log.trim(head_at(150)).unwrap();
     let reader = audit_log.reader();
-    assert_eq!(reader.anchor(), head_at(1234));
-    assert_eq!(reader.range(1, u64::MAX, 3000).unwrap(), all[1234..]);
-    assert_eq!(reader.first_gap(2000).unwrap(), None);
-    assert_eq!(reader.verify(1, 2000, 5000).unwrap(), VerifyResult { last: head_at(2000), error: None });
-    wait_for("the old rows are deleted", || {
-        reader.database().unwrap().rows.iter().keys().all(|key| row_number(&key.unwrap()).unwrap() > 1234)
-    });
+    assert_eq!(reader.anchor(), head_at(150));
+    assert_eq!(all_rows(&audit_log), all[150..]);
+    assert_eq!(reader.first_gap(300).unwrap(), None);
+    assert_eq!(reader.verify(1, 300, 5000).unwrap(), VerifyResult { last: head_at(300), error: None });
+    wait_for("the old rows are deleted", || reader.segments.range(1, 150, 1).unwrap().is_empty());
+    assert!(!segment_path(dir.path(), 0).exists() && !segment_path(dir.path(), 1).exists());
+    let boundary = fs::read(segment_path(dir.path(), 2)).unwrap();
+    let has = |number: usize| boundary.windows(32).any(|window| window == all[number - 1].hash);
+    assert!(!has(150) && has(151));
     // Simulate log replay: removed rows stay removed, and the rest are skipped as duplicates.
     audit_log.append(all).unwrap();
-    audit_log.append(rows(2001)[2000..].to_vec()).unwrap();
+    audit_log.append(rows(301)[300..].to_vec()).unwrap();
     // Trimming the audit log to an earlier position than before has no effect.
     audit_log.trim(head_at(50)).unwrap();
     drop((audit_log, reader));
-    let audit_log = AuditLog::open(&dir.path().join("history")).unwrap();
+    let audit_log = reopen(dir.path());
     let reader = audit_log.reader();
-    assert_eq!((reader.anchor(), reader.tail().unwrap()), (head_at(1234), head_at(2001)));
-    assert_eq!(reader.range(1, u64::MAX, 3000).unwrap(), rows(2001)[1234..]);
-    assert_eq!(reader.status(), AuditLogStatus { contiguous_up_to: 2001, ..AuditLogStatus::default() });
+    assert_eq!((reader.anchor(), reader.tail().unwrap()), (head_at(150), head_at(301)));
+    assert_eq!(all_rows(&audit_log), rows(301)[150..]);
+    assert_eq!(reader.status(), AuditLogStatus { contiguous_up_to: 301, ..AuditLogStatus::default() });
+}
+
+#[test]
+fn trim_that_a_crash_interrupted_is_finished() {
+    let (dir, audit_log) = audit_log_with_rows(200);
+    drop(audit_log);
+    Segments::open(&dir.path().join("history")).unwrap().set_anchor(head_at(150)).unwrap();
+    fs::write(dir.path().join("history/segments/new"), b"half a segment").unwrap();
+    let audit_log = reopen(dir.path());
+    assert_eq!(all_rows(&audit_log), rows(200)[150..]);
+    wait_for("the old rows are deleted", || audit_log.reader.segments.range(1, 150, 1).unwrap().is_empty());
+    assert_eq!(audit_log.reader().status().chain_mismatches, 0);
 }
 
 #[test]
@@ -300,85 +286,64 @@ fn mismatched_anchor_removes_nothing() {
 
 #[test]
 fn verification_reports_first_bad_row() {
-    let (_dir, audit_log) = audit_log_with_rows(2000);
-    let reader = audit_log.reader();
-    let verify_error = |reader: &RowReader| reader.verify(1, 2000, 5000).unwrap().error;
-    assert_eq!(verify_error(&reader), None);
-    let block_of = |number: u64| {
-        let key =
-            reader.database().unwrap().rows.range(..=key(number, u16::MAX)).next_back().unwrap().unwrap().0;
-        (row_number(&key).unwrap(), key)
-    };
-    let (first, block) = block_of(1000);
-    let good = reader.database().unwrap().rows.get(&block).unwrap().unwrap();
-
-    // Modify the last byte of the block's first row.
-    let mut value = good.to_vec();
-    let length = "row ".len() + first.to_string().len();
-    value[2 + 32 + 4 + length - 1] ^= 1;
-    reader.database().unwrap().rows.insert(&block, value).unwrap();
-    assert_eq!(verify_error(&reader), Some(ChainError::Modified(first)));
-    assert_eq!(reader.verify(1, first - 1, 5000).unwrap().error, None);
-
-    // Swap the first two rows of the block.
-    let mut rows = reader.range(first, first + 1, 2).unwrap();
-    rows.reverse();
-    let mut value = good.to_vec();
-    let mut at = 2;
-    for row in [&rows[0], &rows[1]] {
-        value[at..at + 32].copy_from_slice(&row.hash);
-        value[at + 32 + 4..at + 32 + 4 + row.bytes.len()].copy_from_slice(&row.bytes);
-        at += 32 + 4 + row.bytes.len();
+    type Change = fn(&mut Vec<ChainedRow>);
+    let cases: [(Change, _); 4] = [
+        (|rows| rows[69].bytes[0] ^= 1, ChainError::Modified(70)),
+        (
+            |rows| {
+                (rows[69], rows[70]) = (
+                    ChainedRow { number: 70, ..rows[70].clone() },
+                    ChainedRow { number: 71, ..rows[69].clone() },
+                )
+            },
+            ChainError::Modified(70),
+        ),
+        (|rows| drop(rows.remove(69)), ChainError::Missing(70)),
+        (|rows| rows.truncate(99), ChainError::Missing(100)),
+    ];
+    for (change, expected) in cases {
+        let (dir, mut stored) = (tempfile::tempdir().unwrap(), rows(100));
+        change(&mut stored);
+        Segments::open(&dir.path().join("history")).unwrap().append(&stored).unwrap();
+        let reader = reopen(dir.path()).reader();
+        assert_eq!(reader.verify(1, 100, 5000).unwrap().error, Some(expected));
+        // Verify incrementally.
+        assert_eq!(reader.verify(1, 100, 30).unwrap(), VerifyResult { last: head_at(30), error: None });
+        assert_eq!(reader.verify(31, 69, 5000).unwrap(), VerifyResult { last: head_at(69), error: None });
     }
-    reader.database().unwrap().rows.insert(&block, value).unwrap();
-    assert_eq!(verify_error(&reader), Some(ChainError::Modified(first)));
-
-    // Truncate the block.
-    reader.database().unwrap().rows.insert(&block, &good[..good.len() - 1]).unwrap();
-    assert_eq!(verify_error(&reader), Some(ChainError::Unreadable(first)));
-
-    // Delete the block.
-    reader.database().unwrap().rows.remove(&block).unwrap();
-    assert_eq!(verify_error(&reader), Some(ChainError::Missing(first)));
-    reader.database().unwrap().rows.insert(&block, good).unwrap();
-    assert_eq!(verify_error(&reader), None);
-    assert_eq!(reader.verify(1, 2001, 5000).unwrap().error, Some(ChainError::Missing(2001)));
-
-    // Verify incrementally.
-    let part = reader.verify(1, 2000, 700).unwrap();
-    assert_eq!(part, VerifyResult { last: head_at(700), error: None });
-    assert_eq!(reader.verify(701, 2000, 5000).unwrap(), VerifyResult { last: head_at(2000), error: None });
 }
 
-/// Makes syncing and reopening fail until the returned file is deleted.
-fn break_storage(dir: &Path) -> std::path::PathBuf {
-    let blobs = dir.join("history/blobs");
-    fs::remove_dir(&blobs).unwrap();
-    fs::write(&blobs, b"").unwrap();
-    blobs
+/// Makes reading and writing fail until the returned function is called.
+fn break_storage(dir: &Path) -> impl FnOnce() + use<> {
+    let (segments, moved) = (dir.join("history/segments"), dir.join("moved"));
+    fs::rename(&segments, &moved).unwrap();
+    fs::write(&segments, b"").unwrap();
+    move || {
+        fs::remove_file(&segments).unwrap();
+        fs::rename(moved, segments).unwrap();
+    }
 }
 
 #[test]
 fn rows_that_could_not_be_written_are_stored_once_the_disk_works() {
     let (dir, audit_log) = audit_log_with_rows(10);
-    let (reader, all, synced) = (audit_log.reader(), rows(30), dir.path().join("synced"));
-    fs::copy(dir.path().join("history/db"), &synced).unwrap();
-    let obstacle = break_storage(dir.path());
-    audit_log.append(all[10..20].to_vec()).unwrap();
+    let (reader, all) = (audit_log.reader(), rows(30));
+    let mend = break_storage(dir.path());
+    audit_log.append_applied(all[10..20].to_vec()).unwrap();
     assert!(audit_log.flush().is_err());
-    audit_log.append(all[20..].to_vec()).unwrap();
-    assert!(matches!(audit_log.flush(), Err(AuditLogError::Unwritable(_))));
-    // Whatever was not synced is gone.
-    fs::rename(synced, dir.path().join("history/db")).unwrap();
-    fs::remove_file(obstacle).unwrap();
-    wait_for("the writer recovers", || audit_log.flush().is_ok());
-    assert_eq!((reader.range(1, 99, 99).unwrap(), reader.status().contiguous_up_to), (all, 30));
+    assert_eq!(reader.problem(), Some(AuditProblem::Unwritable));
+    // These cannot even be checked, because the first is a replay.
+    audit_log.append_applied(all[4..].to_vec()).unwrap();
+    assert!(audit_log.flush().is_err());
+    mend();
+    wait_for("the writer recovers", || reader.problem().is_none());
+    assert_eq!((reader.segments.range(1, 99, 99).unwrap(), reader.status().contiguous_up_to), (all, 30));
 }
 
 #[test]
 fn writer_gives_up_before_unwritten_rows_exhaust_memory() {
     let (dir, audit_log) = audit_log_with_rows(1);
-    break_storage(dir.path());
+    let _mend = break_storage(dir.path());
     audit_log.append(rows(20_000)).unwrap();
     wait_for("the writer exits", || !audit_log.is_running());
     assert!(matches!(audit_log.flush(), Err(AuditLogError::Closed)));
@@ -398,12 +363,12 @@ fn no_snapshot_is_built_or_received_while_rows_are_not_durable() {
     receiver.push(&fs::read(&file).unwrap()).unwrap();
     fs::remove_file(file).unwrap();
 
-    let obstacle = break_storage(dir.path());
+    let mend = break_storage(dir.path());
     audit_log.append(rows(2)).unwrap();
     assert!(build().unwrap_err().is_transient());
     assert!(receiver.finish().unwrap_err().is_transient());
     assert_eq!(snapshots.list().unwrap(), []);
-    fs::remove_file(obstacle).unwrap();
+    mend();
     wait_for("a snapshot is built", || build().is_ok());
 }
 
@@ -453,64 +418,4 @@ fn only_the_pinned_row_can_be_fetched_after_a_gap() {
     assert!(matches!(audit_log.insert_verified(forged), Err(AuditLogError::ChainMismatch(21))));
     audit_log.insert_verified(rows(30).split_off(20)).unwrap();
     assert_eq!(audit_log.reader().status().contiguous_up_to, 30);
-}
-
-/// Returns the segment of sled's file that was written last.
-fn newest_segment(file: &[u8]) -> &[u8] {
-    const SEGMENT_BYTES: usize = 512 * 1024;
-    // The header has a checksum, and then the masked position in sled's log. That of a free segment is zeroed.
-    let position = |segment: &&[u8]| i64::from_le_bytes(segment[4..12].try_into().unwrap()) ^ i64::MAX;
-    file.chunks(SEGMENT_BYTES).filter(|segment| position(segment) != i64::MAX).max_by_key(position).unwrap()
-}
-
-/// Returns a directory with a database in which `text` is corrupt, but which sled still opens.
-fn database_with_corrupt_page(all: &[ChainedRow], text: &[u8]) -> tempfile::TempDir {
-    for _ in 0..20 {
-        let (dir, audit_log) = audit_log_with_rows(0);
-        let path = dir.path().join("history");
-        all.chunks(500).for_each(|rows| audit_log.insert_verified(rows.to_vec()).unwrap());
-        drop(audit_log);
-        // sled checks what was written since it was last opened, and its newest segment.
-        drop(AuditLog::open(&path).unwrap());
-        let mut bytes = fs::read(path.join("db")).unwrap();
-        // Its cleaner sometimes moves an old page there.
-        if newest_segment(&bytes).windows(text.len()).any(|window| window == text) {
-            continue;
-        }
-        let copies: Vec<_> = (0..bytes.len()).filter(|at| bytes[*at..].starts_with(text)).collect();
-        copies.into_iter().for_each(|at| bytes[at] ^= 1);
-        fs::write(path.join("db"), bytes).unwrap();
-        return dir;
-    }
-    panic!("the text is always in the newest segment");
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn corrupt_page_is_noticed_and_costs_only_its_own_rows() {
-    let all = rows(20_000);
-    let dir = database_with_corrupt_page(&all, b"row 5000");
-    let path = dir.path().join("history");
-
-    let audit_log = Arc::new(AuditLog::open(&path).unwrap());
-    let reader = audit_log.reader();
-    let error = reader.verify(1, 20_000, usize::MAX).unwrap().error;
-    assert!(matches!(error, Some(ChainError::Unreadable(3500..=5000))), "{error:?}");
-    tokio::spawn(audit_log.clone().scrub_periodically());
-    wait_for("the database is rewritten", || {
-        path.with_extension("damaged-1").exists() && reader.problem().is_none()
-    });
-    let missing = reader.first_gap(20_000).unwrap().unwrap();
-    assert!(missing.contains(&5000) && missing.end() - missing.start() < 2000, "{missing:?}");
-    audit_log.insert_verified(all.into_iter().filter(|row| missing.contains(&row.number)).collect()).unwrap();
-    wait_for("all rows are back", || reader.status().contiguous_up_to == 20_000);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn rows_that_disappear_are_reported_as_missing() {
-    let (_dir, audit_log) = audit_log_with_rows(2000);
-    let reader = audit_log.reader();
-    reader.database().unwrap().rows.remove(key(1, 0)).unwrap();
-    tokio::spawn(Arc::new(audit_log).scrub_periodically());
-    wait_for("the rows are missed", || reader.first_gap(2000).unwrap().is_some());
-    assert_eq!(reader.status().chain_mismatches, 1);
 }

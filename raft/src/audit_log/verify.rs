@@ -11,7 +11,7 @@ pub enum ChainError {
     /// The row's hash does not match its contents and the previous hash.
     #[error("row {0} breaks the hash chain: its contents, hash or position were modified")]
     Modified(u64),
-    /// The stored block or page with this row cannot be read.
+    /// The stored block with this row cannot be read.
     #[error("the block starting at row {0} is corrupt")]
     Unreadable(u64),
     /// The chain is self-consistent, but the latest row's hash differs from the replicated state.
@@ -73,7 +73,7 @@ impl RowReader {
                 Err(error) => return Err(error),
             }
         };
-        let (mut remaining, mut batch_rows) = (limit, BATCH_ROWS);
+        let mut remaining = limit;
         while last.number < to && remaining > 0 {
             let (mut gap, next) = (gaps.containing(last.number + 1), gaps.skip(last.number + 1));
             if gap.is_some_and(|gap| gap.first > last.number && gap.previous_hash != last.hash) {
@@ -82,16 +82,10 @@ impl RowReader {
             if next > to {
                 break;
             }
-            let rows = match self.range(next, to, remaining.min(batch_rows)) {
+            let rows = match self.range(next, to, remaining.min(BATCH_ROWS)) {
                 Ok(rows) => rows,
                 Err(AuditLogError::CorruptRow(row)) => return failed_at(last, ChainError::Unreadable(row)),
-                Err(error) if !error.is_corruption() => return Err(error),
-                Err(_) if batch_rows == 1 => return failed_at(last, ChainError::Unreadable(next)),
-                // sled does not say which rows are on the corrupt page.
-                Err(_) => {
-                    batch_rows = 1;
-                    continue;
-                }
+                Err(error) => return Err(error),
             };
             let rows = consecutive(&rows, next);
             if rows.is_empty() {

@@ -1,198 +1,153 @@
-//! The thread that writes the audit log, and recovers from failed writes.
+//! The thread that writes the audit log, and retries failed writes.
 //!
-//! Applied rows stay in memory until they are synced. Each write wakes sled's thread pool, so it gets them only just before
-//! that, or when a reader waits for them. sled never forgets an error, so after a failure the database is
-//! reopened and those rows are written again. Meanwhile `Flush` fails, which keeps their entries in the Raft log.
+//! Applied rows stay in memory until they are synced: at [`SYNC_BYTES`], after [`SYNC_INTERVAL`], or on `Flush`. No
+//! snapshot is stored before a `Flush` has succeeded, so the Raft log has those rows. Without work, the thread sleeps.
 
-use std::path::PathBuf;
 use std::sync::atomic::Ordering;
-use std::sync::mpsc::{Receiver, TryRecvError};
-use std::thread::{self, JoinHandle};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
 use super::row_store::RowStore;
-use super::{AuditLogError, BATCH_ROWS, ChainedRow, Request, RowReader, SALVAGE_INTERVAL, open};
+use super::unsynced::memory_of;
+use super::{AuditLogError, ChainedRow, Request, SYNC_BYTES, receive_until};
 use crate::diagnostics::{format_with_source, root_cause};
-use crate::storage::disk::{DiskSpace, MIN_FREE_BYTES, io_error, is_fd_exhaustion};
 
-/// The pause between two steps of a scan or a deletion.
+const SYNC_INTERVAL: Duration = Duration::from_secs(60);
+const SYNC_RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// The pause between two steps of tidying.
 const STEP_INTERVAL: Duration = Duration::from_millis(20);
-/// Interval between syncs, and between attempts to recover.
-const SYNC_INTERVAL: Duration = Duration::from_secs(1);
-/// sled overwrites a 512 KiB segment a few segments after it has moved its pages elsewhere. Syncing after this many
-/// bytes of rows makes the moved pages durable first.
-const SYNC_BYTES: usize = 96 * 1024;
+const TIDY_RETRY_INTERVAL: Duration = Duration::from_secs(60);
 /// If more rows than this cannot be written, the writer exits and the node stops. A restart replays them from the log.
 const UNSYNCED_BYTES_MAX: usize = if cfg!(test) { 1 << 20 } else { 64 << 20 };
 
-enum Recovery {
-    /// The database is usable once there is disk space or a free file descriptor.
-    Wait,
-    Reopen {
-        is_corrupt: bool,
-    },
-    /// Opening a large database is slow, so another thread does it while this one keeps accepting rows.
-    Reopening(JoinHandle<Result<RowReader, AuditLogError>>),
-}
-
 pub(super) struct Writer {
-    dir: PathBuf,
-    reader: RowReader,
     store: RowStore,
-    requests: Receiver<Request>,
-    unsynced: Vec<ChainedRow>,
-    unsynced_bytes: usize,
-    /// How many of the unsynced rows sled already has.
-    stored: usize,
-    synced_at: Instant,
-    salvaged_at: Option<Instant>,
-    /// `None` while writes succeed.
-    recovery: Option<Recovery>,
+    indexer: SyncSender<Vec<ChainedRow>>,
+    /// Appended rows that could not be checked yet, because reading the stored ones failed.
+    unchecked: Vec<ChainedRow>,
+    unchecked_bytes: usize,
+    sync_at: Option<Instant>,
+    tidy_at: Option<Instant>,
 }
 
 impl Writer {
-    pub(super) fn new(
-        dir: PathBuf,
-        reader: RowReader,
-        requests: Receiver<Request>,
-    ) -> Result<Self, AuditLogError> {
-        Ok(Self {
-            store: RowStore::new(reader.clone())?,
-            dir,
-            reader,
-            requests,
-            unsynced: Vec::new(),
-            unsynced_bytes: 0,
-            stored: 0,
-            synced_at: Instant::now(),
-            salvaged_at: None,
-            recovery: None,
-        })
+    pub(super) fn new(store: RowStore, indexer: SyncSender<Vec<ChainedRow>>) -> Self {
+        let tidy_at = Some(Instant::now());
+        Self { store, indexer, unchecked: Vec::new(), unchecked_bytes: 0, sync_at: None, tidy_at }
     }
 
-    pub(super) fn run(mut self) {
-        while self.unsynced_bytes <= UNSYNCED_BYTES_MAX {
-            let idle = SYNC_INTERVAL.saturating_sub(self.synced_at.elapsed());
-            let wait = if self.store.has_background_work() { STEP_INTERVAL.min(idle) } else { idle };
-            match self.requests.try_recv() {
-                Ok(request) => {
-                    if !self.handle(request) {
-                        break;
-                    }
+    /// Here and below, `sync` and `fail` have already reported the errors that are ignored.
+    pub(super) fn run(mut self, requests: &Receiver<Request>) {
+        while !(self.is_failing() && self.unsynced_bytes() > UNSYNCED_BYTES_MAX) {
+            self.schedule_sync();
+            match receive_until(requests, self.sync_at.into_iter().chain(self.tidy_at).min()) {
+                Ok(Request::Close) | Err(RecvTimeoutError::Disconnected) => break,
+                Ok(Request::Wake) | Err(RecvTimeoutError::Timeout) => {}
+                Ok(Request::Append(rows)) => self.append(rows),
+                Ok(Request::Call(call, reply)) => {
+                    // The caller may have stopped waiting for the result.
+                    let _ = reply.send(call(&mut self));
                 }
-                // Blocking on the queue would wake this thread for every log entry. Senders unpark it if necessary.
-                Err(TryRecvError::Empty) => thread::park_timeout(wait),
-                Err(TryRecvError::Disconnected) => break,
             }
-            // Here and below, `write` has already reported the errors that are ignored.
-            if self.store.has_background_work() {
-                let _ = self.write(RowStore::background_step);
-            }
-            if self.synced_at.elapsed() >= SYNC_INTERVAL {
-                // The rows that arrived during the pause belong to this sync.
-                if let Ok(request) = self.requests.try_recv()
-                    && !self.handle(request)
-                {
-                    break;
-                }
-                if let Err(error) = self.recover() {
-                    self.fail(&error);
-                }
+            if self.sync_at.is_some_and(|at| at <= Instant::now()) {
                 let _ = self.sync();
-                self.synced_at = Instant::now();
+            }
+            if self.tidy_at.is_some_and(|at| at <= Instant::now()) {
+                self.tidy();
             }
         }
         let _ = self.sync();
-        if let Some(Recovery::Reopening(thread)) = self.recovery {
-            // The directory must be free when the audit log is closed.
-            drop(thread.join());
+    }
+
+    fn is_failing(&self) -> bool {
+        self.store.reader.check_writable().is_err()
+    }
+
+    fn unsynced_bytes(&self) -> usize {
+        self.unchecked_bytes + self.store.reader.counters.unsynced.lock().bytes()
+    }
+
+    fn schedule_sync(&mut self) {
+        let bytes = self.unsynced_bytes();
+        if bytes >= SYNC_BYTES && !self.is_failing() {
+            self.sync_at = Some(Instant::now());
+        } else if bytes > 0 {
+            self.sync_at.get_or_insert_with(|| Instant::now() + SYNC_INTERVAL);
         }
     }
 
-    /// Handles a request. Returns false after `Close`.
-    fn handle(&mut self, request: Request) -> bool {
-        let (result, reply) = match request {
-            Request::Append(rows) => return self.append(rows).is_none_or(|next| self.handle(next)),
-            Request::Write(action, reply) => {
-                self.store_pending();
-                (self.write(action), reply)
+    fn append(&mut self, mut rows: Vec<ChainedRow>) {
+        let is_retrying = !self.unchecked.is_empty();
+        self.unchecked_bytes += rows.iter().map(memory_of).sum::<usize>();
+        self.unchecked.append(&mut rows);
+        if !is_retrying && let Err(error) = self.check_rows() {
+            self.fail(&error);
+        }
+    }
+
+    fn check_rows(&mut self) -> Result<(), AuditLogError> {
+        while !self.unchecked.is_empty() {
+            match self.store.accept(&self.unchecked, false) {
+                Ok(()) => (self.unchecked, self.unchecked_bytes) = (Vec::new(), 0),
+                Err(AuditLogError::CorruptRow(number)) => self.store.discard_damaged(number)?,
+                Err(error) => return Err(error),
             }
-            Request::Drain(reply) => {
-                self.store_pending();
-                (Ok(()), reply)
-            }
-            Request::Flush(reply) => (self.sync(), reply),
-            Request::Close => return false,
-        };
-        // The caller may have stopped waiting for the result.
-        let _ = reply.send(result);
-        true
-    }
-
-    /// Accepts `rows` and any appends queued after them. Returns the non-append request that ended the batch, if any.
-    fn append(&mut self, mut rows: Vec<ChainedRow>) -> Option<Request> {
-        let mut deferred = None;
-        while rows.len() < BATCH_ROWS && deferred.is_none() {
-            match self.requests.try_recv() {
-                Ok(Request::Append(more)) => rows.extend(more),
-                Ok(other) => deferred = Some(other),
-                Err(_) => break,
-            }
         }
-        self.unsynced_bytes +=
-            rows.iter().map(|row| size_of::<ChainedRow>() + row.bytes.len()).sum::<usize>();
-        self.unsynced.append(&mut rows);
-        if self.unsynced_bytes >= SYNC_BYTES {
-            let _ = self.sync();
-        }
-        deferred
-    }
-
-    /// After a failure, the recovery stores the rows.
-    fn store_pending(&mut self) {
-        let rows = std::mem::take(&mut self.unsynced);
-        if let Some(pending @ [_, ..]) = rows.get(self.stored..) {
-            let _ = self.write(|store| store.store(pending, false));
-        }
-        (self.stored, self.unsynced) = (rows.len(), rows);
-    }
-
-    fn sync(&mut self) -> Result<(), AuditLogError> {
-        self.store_pending();
-        self.write(RowStore::sync)?;
-        (self.unsynced, self.unsynced_bytes, self.stored) = (Vec::new(), 0, 0);
-        self.synced_at = Instant::now();
         Ok(())
     }
 
-    /// Runs `action` unless the writer is recovering, and starts to recover if the storage fails.
-    fn write(
+    pub(super) fn sync(&mut self) -> Result<(), AuditLogError> {
+        let synced = self.check_rows().and_then(|()| self.store.sync());
+        let rows = synced.inspect_err(|error| self.fail(error))?;
+        self.sync_at = None;
+        if self.store.reader.counters.write_failure.lock().take().is_some() {
+            tracing::info!(rows = rows.len(), "writing to the audit log has resumed");
+        }
+        if !rows.is_empty() {
+            self.changed(rows);
+        }
+        Ok(())
+    }
+
+    /// Runs `action`, unless applied rows are waiting for a retry.
+    pub(super) fn write(
         &mut self,
         action: impl FnOnce(&mut RowStore) -> Result<(), AuditLogError>,
     ) -> Result<(), AuditLogError> {
-        self.reader.check_writable()?;
-        self.check_space().and_then(|()| action(&mut self.store)).inspect_err(|error| {
-            if !matches!(error, AuditLogError::ChainMismatch(_) | AuditLogError::Unverifiable(_)) {
-                self.fail(error);
-            }
-        })
+        self.store.reader.check_writable()?;
+        let anchor = self.store.reader.anchor();
+        let result = action(&mut self.store);
+        if let Err(AuditLogError::CorruptRow(number)) = result {
+            // This lets the caller's next attempt succeed.
+            self.store.discard_damaged(number)?;
+        }
+        if self.store.reader.anchor() != anchor {
+            self.changed(Vec::new());
+        }
+        result
     }
 
-    /// Keeps sled away from a full disk, so that it usually stays readable and need not be reopened.
-    fn check_space(&self) -> Result<(), AuditLogError> {
-        let is_full = DiskSpace::for_path(&self.dir).is_ok_and(|space| space.free_bytes < MIN_FREE_BYTES / 2);
-        if is_full { Err(AuditLogError::DiskFull) } else { Ok(()) }
+    /// Starts the work that follows from stored `rows`, a new anchor or new gaps.
+    pub(super) fn changed(&mut self, rows: Vec<ChainedRow>) {
+        self.tidy_at.get_or_insert_with(Instant::now);
+        // An indexer that is too far behind reads the rows from their files.
+        let _ = self.indexer.try_send(rows);
+    }
+
+    fn tidy(&mut self) {
+        let pause = match self.store.tidy() {
+            Ok(has_more) => has_more.then_some(STEP_INTERVAL),
+            Err(error) => {
+                tracing::warn!(error = %format_with_source(&error), "failed to clean up the audit log, will retry");
+                Some(TIDY_RETRY_INTERVAL)
+            }
+        };
+        self.tidy_at = pause.map(|pause| Instant::now() + pause);
     }
 
     fn fail(&mut self, error: &AuditLogError) {
-        let is_shortage = matches!(error, AuditLogError::DiskFull)
-            || matches!(error, AuditLogError::Io(error) if is_fd_exhaustion(&error.source));
-        if is_shortage {
-            self.recovery.get_or_insert(Recovery::Wait);
-        } else {
-            self.recovery = Some(Recovery::Reopen { is_corrupt: error.is_corruption() });
-        }
-        let (counters, cause) = (&self.reader.counters, root_cause(error));
+        self.sync_at = Some(Instant::now() + SYNC_RETRY_INTERVAL);
+        let (counters, cause) = (&self.store.reader.counters, root_cause(error));
         if counters.write_failure.lock().replace(cause.clone()) != Some(cause) {
             tracing::error!(
                 error = %format_with_source(error),
@@ -200,53 +155,5 @@ impl Writer {
             );
         }
         counters.failures.fetch_add(1, Ordering::SeqCst);
-    }
-
-    /// Takes the next step towards writing again.
-    fn recover(&mut self) -> Result<(), AuditLogError> {
-        self.check_space()?;
-        let Some(recovery) = &mut self.recovery else { return Ok(()) };
-        if matches!(recovery, Recovery::Reopening(thread) if !thread.is_finished()) {
-            return Ok(());
-        }
-        match std::mem::replace(recovery, Recovery::Reopen { is_corrupt: false }) {
-            Recovery::Wait => {}
-            Recovery::Reopen { is_corrupt } => return self.reopen(is_corrupt),
-            Recovery::Reopening(thread) => {
-                self.adopt(&thread.join().map_err(|_| AuditLogError::Panicked)??)?;
-            }
-        }
-        self.recovery = None;
-        for rows in self.unsynced.chunks(BATCH_ROWS) {
-            self.store.store(rows, false)?;
-            self.store.sync()?;
-        }
-        *self.reader.counters.write_failure.lock() = None;
-        tracing::info!(rows = self.unsynced.len(), "writing to the audit log has resumed");
-        Ok(())
-    }
-
-    fn reopen(&mut self, is_corrupt: bool) -> Result<(), AuditLogError> {
-        let salvage = is_corrupt && self.salvaged_at.is_none_or(|at| at.elapsed() >= SALVAGE_INTERVAL);
-        if salvage {
-            self.salvaged_at = Some(Instant::now());
-        }
-        let (failed, dir) = (self.reader.database.lock().take(), self.dir.clone());
-        let thread = thread::Builder::new().name("history-open".to_owned()).spawn(move || {
-            drop(failed.inspect(|database| database.evict_cached_pages()));
-            open::open(&dir, salvage)
-        });
-        self.recovery = Some(Recovery::Reopening(thread.map_err(io_error("reopen", &self.dir))?));
-        Ok(())
-    }
-
-    /// Switches all readers to the reopened database.
-    fn adopt(&mut self, opened: &RowReader) -> Result<(), AuditLogError> {
-        let counters = &self.reader.counters;
-        counters.last_contiguous_row.store(opened.status().contiguous_up_to, Ordering::Release);
-        *counters.anchor.lock() = opened.anchor();
-        *self.reader.database.lock() = Some(opened.database()?);
-        self.store = RowStore::new(self.reader.clone())?;
-        Ok(())
     }
 }

@@ -126,7 +126,7 @@ fn row_sink(audit_log: Arc<AuditLog>) -> RowSink {
     Box::new(move |rows| {
         // This fails only if the writer has given up. Then no snapshot can be stored, so the log keeps the rows, and
         // the node is about to stop.
-        let _ = audit_log.append(rows);
+        let _ = audit_log.append_applied(rows);
     })
 }
 

@@ -34,6 +34,12 @@ pub enum EnvelopeKind {
     SnapshotFooter = 4,
     /// The length of a whole [`Self::Batch`] envelope, and its LZ4 block. Requires format level 7.
     CompressedBatch = 9,
+    /// Compressed rows in a segment of the audit log.
+    AuditBlock = 16,
+    /// The table of contents of such a segment.
+    AuditTable = 17,
+    /// The audit log's anchor and its list of segments.
+    AuditManifest = 18,
     /// Backup header. Values 5 to 8 are no longer used; all others below 32 are reserved for storage and transport.
     ArchiveHeader = 32,
     ArchiveBlock = 33,

@@ -23,6 +23,9 @@ pub(crate) const COMPRESSION_LEVEL: u32 = 7;
 /// The format level from which everything between a leader and a follower travels on two long-lived streams.
 pub(crate) const STREAMS_LEVEL: u32 = 8;
 
+/// The format level from which no node can go back to a release that keeps its audit rows in sled.
+pub(crate) const AUDIT_SEGMENTS_LEVEL: u32 = 8;
+
 /// The level of a state that has no level record.
 pub const FIRST_LEVEL: u32 = 1;
 

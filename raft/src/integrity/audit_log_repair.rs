@@ -12,8 +12,9 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 use tonic::{Status, Streaming};
 
-use crate::audit_log::{AuditLogError, ChainHash, ChainedRow, consecutive};
+use crate::audit_log::{AuditLog, AuditLogError, ChainHash, ChainedRow, consecutive};
 use crate::consensus::context::NodeContext;
+use crate::format::format_level::AUDIT_SEGMENTS_LEVEL;
 use crate::format::type_config::NodeId;
 use crate::proto;
 use crate::replica::raft_handle::{other_members, wait_until};
@@ -62,6 +63,11 @@ pub(crate) async fn scrub(context: Arc<NodeContext>) {
 }
 
 async fn repair(context: &NodeContext) -> Result<(), AuditLogError> {
+    if context.audit_log.reader().has_old_database()
+        && context.published_state.format_level() >= AUDIT_SEGMENTS_LEVEL
+    {
+        context.audit_log.run_blocking(AuditLog::delete_old_database).await?;
+    }
     while let Some(missing) = first_missing(context).await? {
         if !fetch_missing_rows(context, &missing).await {
             let (first, last) = missing.into_inner();
@@ -80,6 +86,12 @@ async fn first_missing(context: &NodeContext) -> Result<Option<RangeInclusive<u6
         let state = context.published_state.state();
         (state.audit_anchor(), state.audit_head().number, state.audit_gaps())
     };
+    let reader = context.audit_log.reader();
+    let is_current = reader.anchor().number >= anchor.number && reader.gaps().revision >= gaps.revision;
+    if is_current && reader.status().contiguous_up_to >= head {
+        // The usual case wakes no other thread.
+        return Ok(None);
+    }
     let missing = context.audit_log.run_blocking(move |audit_log| {
         audit_log.set_gaps(gaps);
         // This also waits for the queued rows, and fails if they could not be written.

@@ -1,51 +1,30 @@
 //! The audit log's hash chain in a running cluster: tamper detection, retention and repair.
 
-use std::{path::Path, time::Duration};
-
 use tessera_core::record::{AuditAnchorV1, AuditGapV1, Key, Record};
 use tessera_core::state::txn::Txn;
 use tessera_core::time::UnixMillis;
-use tessera_raft::audit_log::{AuditLog, next_chain_hash};
+use tessera_raft::audit_log::{AuditLog, ChainedRow, next_chain_hash};
 use tessera_raft::cluster::{AuditLogHead, ChainError, Store};
 
 use crate::support::{
     TestCluster, assert_committed, commit_each, commit_with_retry, metric, set, short_log_policy, wait_until,
 };
 
-/// Size of a row's hash and length. A block starts with a `u16` part count, followed by the rows.
-const ROW_HEADER_LEN: usize = 36;
-
-/// Opens the audit log of a stopped node as an attacker would, and passes every block to `change`.
-fn tamper(data_dir: &Path, mut change: impl FnMut(u64, &mut Vec<u8>)) {
-    let deadline = std::time::Instant::now() + crate::support::TEST_TIMEOUT;
-    let database = loop {
-        match sled::open(data_dir.join("history")) {
-            Ok(database) => break database,
-            // The stopped node may briefly still hold the lock.
-            Err(error) => assert!(std::time::Instant::now() < deadline, "{error}"),
-        }
-        std::thread::park_timeout(Duration::from_millis(20));
-    };
-    let rows = database.open_tree("rows").unwrap();
-    for entry in rows.iter() {
-        let (key, value) = entry.unwrap();
-        let first = u64::from_be_bytes(key[..8].try_into().unwrap());
-        let mut value = value.to_vec();
-        change(first, &mut value);
-        rows.insert(key, value).unwrap();
+/// Stops a node and passes each of its rows to `change`. They are stored as 0.4.0 does, which is converted unchecked.
+async fn tamper(nodes: &mut TestCluster, victim: u64, mut change: impl FnMut(&mut ChainedRow)) {
+    let rows = nodes.get(victim).audit_log().range(1, u64::MAX, usize::MAX).unwrap();
+    nodes.kill(victim).await;
+    let path = nodes.data_dir(victim).join("history");
+    std::fs::rename(&path, path.with_extension("genuine")).unwrap();
+    let database = sled::open(path).unwrap();
+    let blocks = database.open_tree("rows").unwrap();
+    for mut row in rows {
+        change(&mut row);
+        let length = u32::try_from(row.bytes.len()).unwrap().to_be_bytes();
+        let key = [row.number.to_be_bytes().as_slice(), &[0, 0]].concat();
+        blocks.insert(key, [[0, 1].as_slice(), &row.hash, &length, &row.bytes].concat()).unwrap();
     }
     database.flush().unwrap();
-}
-
-/// Calls `change` with each row's number and its start and end offsets in the block.
-fn for_each_row(first: u64, block: &mut [u8], mut change: impl FnMut(u64, &mut [u8], usize, usize)) {
-    let (mut at, mut number) = (2, first);
-    while at < block.len() {
-        let length = u32::from_be_bytes(block[at + 32..at + ROW_HEADER_LEN].try_into().unwrap());
-        let end = at + ROW_HEADER_LEN + usize::try_from(length).unwrap();
-        change(number, block, at, end);
-        (at, number) = (end, number + 1);
-    }
 }
 
 async fn cluster_with_rows(count: u64) -> TestCluster {
@@ -67,14 +46,8 @@ async fn chain_error(store: &Store) -> Option<ChainError> {
 #[tokio::test]
 async fn modified_row_is_reported() {
     let mut nodes = cluster_with_rows(30).await;
-    let victim = nodes.kill_follower().await;
-    tamper(&nodes.data_dir(victim), |first, block| {
-        for_each_row(first, block, |number, bytes, _, end| {
-            if number == 17 {
-                bytes[end - 1] ^= 1;
-            }
-        });
-    });
+    let victim = nodes.any_follower().await;
+    tamper(&mut nodes, victim, |row| *row.bytes.last_mut().unwrap() ^= u8::from(row.number == 17)).await;
     let store = nodes.start(victim).await;
     assert_eq!(chain_error(&store).await, Some(ChainError::Modified(17)));
     let other = nodes.get(nodes.leader().await);
@@ -96,21 +69,32 @@ async fn rewritten_chain_does_not_match_replicated_head() {
     nodes.get(victim).snapshot().await.unwrap();
     wait_until("the snapshot covers all rows", || nodes.get(victim).status().snapshot_index >= 30).await;
     let original_hash = nodes.get(victim).audit_log().hash(10).unwrap().unwrap();
-    nodes.kill(victim).await;
     let mut previous = [0; 32];
-    tamper(&nodes.data_dir(victim), |first, block| {
-        for_each_row(first, block, |number, bytes, at, end| {
-            if number == 17 {
-                bytes[end - 1] ^= 1;
-            }
-            previous = next_chain_hash(&previous, number, &bytes[at + ROW_HEADER_LEN..end]);
-            bytes[at..at + 32].copy_from_slice(&previous);
-        });
-    });
+    tamper(&mut nodes, victim, |row| {
+        *row.bytes.last_mut().unwrap() ^= u8::from(row.number == 17);
+        previous = next_chain_hash(&previous, row.number, &row.bytes);
+        row.hash = previous;
+    })
+    .await;
     let store = nodes.start(victim).await;
     nodes.leader().await;
     assert_eq!(store.audit_log().hash(10).unwrap(), Some(original_hash), "earlier rows must be unchanged");
     assert_eq!(chain_error(&store).await, Some(ChainError::HeadMismatch(30)));
+}
+
+#[tokio::test]
+async fn old_database_is_deleted_when_the_format_level_rises() {
+    let mut nodes = cluster_with_rows(5).await;
+    let victim = nodes.any_follower().await;
+    tamper(&mut nodes, victim, |_| {}).await;
+    let (store, database) = (nodes.start(victim).await, nodes.data_dir(victim).join("history/db"));
+    let level =
+        |level| Txn { writes: vec![(Key::FormatLevel, Some(Record::FormatLevel(level)))], ..Txn::default() };
+    commit_with_retry(&store, &level(7)).await;
+    assert!(database.exists());
+    commit_with_retry(&store, &level(8)).await;
+    wait_until("the database is deleted", || !database.exists()).await;
+    assert_eq!(chain_error(&store).await, None);
 }
 
 fn trim(to: AuditLogHead) -> Txn {

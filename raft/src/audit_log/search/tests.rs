@@ -6,6 +6,8 @@ use tessera_core::audit::search::{Pattern, RowKind, timestamp};
 use tessera_core::audit::{AuditLogRow, AuditRowV1, ReportRowV1};
 
 use super::*;
+use crate::audit_log::index_store::IndexStore;
+use crate::audit_log::row_store::RowStore;
 use crate::audit_log::{AuditLog, AuditLogHead, ChainedRow, chain_row};
 use crate::format::codec;
 
@@ -71,7 +73,7 @@ fn expected_rows(first: u64, predicate: impl Fn(u64, &AuditRowV1) -> bool) -> Ve
 
 /// Checks a set of searches against a full scan.
 #[track_caller]
-fn check(audit_log: &AuditLog, first: u64) {
+fn check(reader: &RowReader, first: u64) {
     type Predicate = fn(u64, &AuditRowV1) -> bool;
     let cases: [(Vec<Condition>, bool, Predicate); 8] = [
         (vec![], false, |_, _| true),
@@ -94,14 +96,11 @@ fn check(audit_log: &AuditLog, first: u64) {
         let query = Query { conditions, match_any: any, ..Query::default() };
         let numbers = expected_rows(first, predicate);
         let total = u64::try_from(numbers.len()).unwrap();
-        let found = audit_log.reader().search(&query, ROWS).unwrap();
+        let found = reader.search(&query, ROWS).unwrap();
         assert_eq!(found, SearchResult { total, row_numbers: numbers.clone() }, "{:?}", query.conditions);
         let page = Query { descending: true, skip: 3, take: 5, ..query };
         let last = numbers.into_iter().rev().skip(3).take(5).collect();
-        assert_eq!(
-            audit_log.reader().search(&page, ROWS).unwrap(),
-            SearchResult { total, row_numbers: last }
-        );
+        assert_eq!(reader.search(&page, ROWS).unwrap(), SearchResult { total, row_numbers: last });
     }
 }
 
@@ -109,11 +108,11 @@ fn check(audit_log: &AuditLog, first: u64) {
 fn search_matches_full_scan() {
     let dir = tempfile::tempdir().unwrap();
     let audit_log = populated_audit_log(dir.path());
-    check(&audit_log, 1);
+    check(&audit_log.reader(), 1);
     // Simulate log replay.
     audit_log.append(rows(200..ROWS + 1)).unwrap();
     audit_log.drain().unwrap();
-    check(&audit_log, 1);
+    check(&audit_log.reader(), 1);
     let reports = Query { kind: RowKind::Report, ..Query::default() };
     assert_eq!(
         audit_log.reader().search(&reports, 120).unwrap(),
@@ -162,26 +161,63 @@ fn sorts_by_text_column() {
 }
 
 #[test]
-fn index_respects_retention_and_survives_corruption() {
+fn index_respects_retention_and_is_purged_of_removed_rows() {
     let dir = tempfile::tempdir().unwrap();
-    let audit_log = populated_audit_log(dir.path());
-    check(&audit_log, 1);
-    let hash = audit_log.reader().hash(230).unwrap().unwrap();
-    audit_log.trim(AuditLogHead { number: 230, hash }).unwrap();
-    check(&audit_log, 231);
+    // No indexer thread runs, so the steps come in this order.
+    let mut store = RowStore::open(&dir.path().join("history")).unwrap();
+    store.accept(&rows(1..ROWS + 1), true).unwrap();
+    let (reader, index) = (store.reader.clone(), store.reader.index.clone());
+    check(&reader, 1);
+    store.trim(AuditLogHead { number: 230, hash: reader.hash(230).unwrap().unwrap() }).unwrap();
+    check(&reader, 231);
+    index.maintain(&reader).unwrap();
+    assert!(!index.store.contains(2).unwrap() && index.store.has_held(230).unwrap());
+
+    let kept = index.store.get(4).unwrap();
+    index.purge(&reader).unwrap();
+    assert!(!kept.is_empty() && index.store.get(4).unwrap() == kept);
+    index.maintain(&reader).unwrap();
+    assert!(index.store.contains(3).unwrap() && !index.store.has_held(230).unwrap());
+    index.clear();
+    check(&reader, 231);
+}
+
+#[test]
+fn index_takes_the_rows_that_it_is_fed_without_reading_them() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut store = RowStore::open(&dir.path().join("history")).unwrap();
+    store.accept(&rows(1..41), true).unwrap();
+    let stored = store.sync().unwrap();
+    fs::remove_dir_all(dir.path().join("history")).unwrap();
+    store.reader.index.feed(&store.reader, &stored).unwrap();
+    assert_eq!(store.reader.search(&Query::default(), 40).unwrap().total, 40);
+}
+
+#[test]
+fn damaged_index_is_rebuilt_before_a_search_answers() {
+    let dir = tempfile::tempdir().unwrap();
+    let (audit_log, index) = (populated_audit_log(dir.path()), dir.path().join("history.index"));
+    check(&audit_log.reader(), 1);
+    let store = &audit_log.reader().index.store;
+    store.put(1, 65, b"tessidx1 nothing of use").unwrap();
+    store.put(2, 129, &store.get(5).unwrap()).unwrap();
     drop(audit_log);
-    let index = dir.path().join("history.index");
-    let files = || {
-        let mut files: Vec<_> = fs::read_dir(&index).unwrap().map(|file| file.unwrap().path()).collect();
-        files.sort();
-        files
-    };
-    let [first, second, ..] = &files()[..] else { panic!("expected at least two segment files") };
-    // Corrupt one file, overwrite one with another segment, and delete one.
-    fs::write(first, b"tessidx1 nothing of use").unwrap();
-    fs::copy(files().last().unwrap(), second).unwrap();
-    fs::remove_file(files().last().unwrap()).unwrap();
-    check(&open(dir.path()), 231);
+    check(&open(dir.path()).reader(), 1);
+    for file in ["sled/conf", "sled/db"] {
+        fs::write(index.join(file), b"not what sled has written").unwrap();
+        let audit_log = open(dir.path());
+        check(&audit_log.reader(), 1);
+        assert!(audit_log.reader().index.store.contains(0).unwrap(), "{file}");
+    }
     fs::remove_dir_all(&index).unwrap();
-    check(&open(dir.path()), 231);
+    check(&open(dir.path()).reader(), 1);
+}
+
+#[test]
+fn index_files_of_earlier_releases_move_into_sled() {
+    let dir = tempfile::tempdir().unwrap();
+    let (file, bytes) = (dir.path().join("00000000db"), b"segment".repeat(1000));
+    fs::write(&file, &bytes).unwrap();
+    assert_eq!(IndexStore::new(dir.path().to_owned()).get(0xdb).unwrap(), bytes);
+    assert!(!file.exists());
 }
