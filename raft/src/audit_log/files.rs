@@ -30,10 +30,10 @@ pub(super) fn when_unlocked<T, E>(
     }
 }
 
-/// Keeps other writers out of `dir`. The lock is beside it, so that it also covers a directory that replaces it.
+/// Creates `dir`, and keeps other writers out of it.
 pub(super) fn lock(dir: &Path) -> Result<File, FileError> {
-    let path = dir.with_extension("lock");
-    let file = dir.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| File::create(&path));
+    let path = dir.join("lock");
+    let file = fs::create_dir_all(dir).and_then(|()| File::create(&path));
     let file = file.map_err(io_error("create", &path))?;
     when_unlocked(|| file.try_lock(), |error| matches!(error, TryLockError::WouldBlock))
         .map_err(|error| io_error("lock", &path)(error.into()))?;

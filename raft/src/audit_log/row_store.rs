@@ -22,8 +22,8 @@ pub(super) struct RowStore {
 
 impl RowStore {
     pub(super) fn open(dir: &Path) -> Result<Self, AuditLogError> {
-        let lock = files::lock(dir)?;
         undo_compaction(dir)?;
+        let lock = files::lock(dir)?;
         let segments = Arc::new(Segments::open(dir)?);
         let mirror = Mirror::convert(dir, &segments)?;
         let index = Arc::new(Index::new(dir.with_extension("index")));

@@ -59,7 +59,8 @@ fn node_can_go_back_and_forth_until_the_old_database_is_deleted() {
 
     audit_log.delete_old_database().unwrap();
     drop(audit_log);
-    assert_eq!(fs::read_dir(dir.path().join("history")).unwrap().count(), 1);
+    let left = files::list(&dir.path().join("history")).unwrap();
+    assert!(left.iter().all(|(name, _)| name == "segments" || name == "lock"), "{left:?}");
     assert_eq!(all_rows(&reopen(dir.path())), all[140..]);
 }
 
