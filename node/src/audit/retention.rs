@@ -28,7 +28,7 @@ const AGE_TRIM_INTERVAL_MS: u64 = 3_600_000;
 /// Maximum number of rows to remove per transaction.
 const TRIM_BATCH_ROWS: usize = 1_000_000;
 const DAY_MS: u64 = 86_400_000;
-/// Minimum number of rows (about 150 MB) to keep when disk space is low. Pruning further would free little space.
+/// Minimum number of rows (about 100 MB) to keep when disk space is low. Pruning further would free little space.
 const RETAINED_ROWS_MIN: u64 = 1_000_000;
 /// Number of rows to read per batch.
 const READ_BATCH_ROWS: usize = 1000;
