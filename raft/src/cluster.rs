@@ -49,7 +49,9 @@ pub use crate::consensus::membership::{ClusterError, MAX_PROMOTION_LAG};
 pub use crate::consensus::proposer::CommitError;
 pub use crate::format::type_config::Member;
 pub use crate::integrity::audit_log_repair::LostRows;
+pub use crate::replica::subscription::Subscription;
 pub use crate::state::State;
+pub use crate::state::topic::{Topic, Topics};
 pub use crate::storage::disk::DiskSpace;
 use crate::storage::identity_file::NodeIdentity;
 pub use crate::storage::identity_file::{IdentityError, RandomId};
@@ -134,6 +136,17 @@ impl Store {
     #[must_use]
     pub fn view(&self) -> Arc<State> {
         self.inner.published_state.state()
+    }
+
+    /// Subscribes to changes, each of which [`Self::view`] or [`Self::is_leader`] shows by the time it is reported.
+    pub fn subscribe(&self, topics: impl Into<Topics>) -> Subscription {
+        self.inner.published_state.subscribers.subscribe(topics.into())
+    }
+
+    /// Waits until this node has applied the audit log row with this number.
+    pub async fn wait_for_audit_row(&self, number: u64) {
+        let mut applied = self.inner.published_state.applied();
+        wait_until(&mut applied, |_| self.view().audit_head().number >= number).await;
     }
 
     /// Commits a transaction from any node. It is applied at most once.
@@ -250,6 +263,12 @@ impl Store {
     #[must_use]
     pub fn is_quarantined(&self) -> bool {
         self.inner.health.is_quarantined()
+    }
+
+    /// Returns true if this node considers itself the leader. Much cheaper than [`Self::status`].
+    #[must_use]
+    pub fn is_leader(&self) -> bool {
+        self.inner.raft.has_leader_role()
     }
 
     /// Returns this node's status without contacting any peer.

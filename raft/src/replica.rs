@@ -7,4 +7,5 @@ pub(crate) mod readiness;
 pub(crate) mod round_trip;
 #[doc(hidden)]
 pub mod state_machine;
+pub mod subscription;
 pub mod supervisor;

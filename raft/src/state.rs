@@ -17,6 +17,7 @@ use crate::diagnostics::fault_injection;
 use crate::format::batch::{Command, CommandReply, ParsedCommand};
 use crate::format::codec;
 use records::Records;
+use topic::{Topic, Topics};
 
 pub use crate::audit_log::AuditLogHead;
 
@@ -32,6 +33,8 @@ pub struct State {
     sessions: OrdMap<u64, Session>,
     counters: Counters,
     audit_head: AuditLogHead,
+    /// What has changed since [`Self::take_changes`]. It is local, so neither snapshots nor digests contain it.
+    changes: Topics,
 }
 
 /// This struct is stored in snapshots, so its fields and their order must not change.
@@ -150,10 +153,22 @@ impl State {
             self.counters.revision = self.counters.revision.saturating_add(1);
         }
         let revision = Revision(self.counters.revision);
+        let configuration = self.records.index_revision(&IndexKey::Configuration);
         for (key, record) in txn.writes {
+            if let Some(topic) = Topic::of_write(&key, record.as_ref()) {
+                self.changes = self.changes.with(topic);
+            }
             self.write(&key, record, revision);
         }
+        if self.records.index_revision(&IndexKey::Configuration) != configuration {
+            self.changes = self.changes.with(Topic::Configuration);
+        }
         Outcome::Committed(revision)
+    }
+
+    /// Returns the topics of the writes since the last call.
+    pub(crate) fn take_changes(&mut self) -> Topics {
+        std::mem::take(&mut self.changes)
     }
 
     fn revision_of(&self, dependency: &Dependency) -> Revision {
@@ -353,3 +368,4 @@ mod outcome_cache;
 mod records;
 #[cfg(test)]
 pub(crate) mod tests;
+pub mod topic;

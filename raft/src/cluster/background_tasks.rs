@@ -1,5 +1,5 @@
-//! Background tasks: clock synchronization, snapshots, checkpoints, session expiry, and completion of interrupted
-//! membership changes.
+//! Background tasks: clock synchronization, snapshots, checkpoints, session expiry, reports of changed leadership, and
+//! completion of interrupted membership changes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,6 +9,7 @@ use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, timeout};
 
+use crate::concurrency::ticks::{TICK, next_tick};
 use crate::consensus::context::NodeContext;
 use crate::consensus::divergence_check;
 use crate::consensus::proposer::{Leader, current_leader};
@@ -17,8 +18,9 @@ use crate::format::batch::{Command, encode_command};
 use crate::format::format_level::TIME_REWIND_LEVEL;
 use crate::integrity::{audit_log_repair, quarantine, snapshot_check};
 use crate::replica::cluster_time::monotonic_ms;
-use crate::replica::raft_handle::{Raft, is_running, server_metrics, wait_until};
+use crate::replica::raft_handle::{Raft, is_running, wait_until};
 use crate::replica::supervisor::{spawn_critical, supervise};
+use crate::state::topic::Topic;
 
 /// Interval between clock synchronization rounds.
 const CLOCK_SYNC_INTERVAL: Duration = Duration::from_secs(1);
@@ -28,8 +30,6 @@ const INITIAL_CLOCK_INTERVAL: Duration = Duration::from_millis(20);
 /// own.
 const MAX_CLOCK_LEAD_MS: u64 = 2000;
 const MEMBERSHIP_RETRY_DELAY: Duration = Duration::from_secs(1);
-const WRITER_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-const SNAPSHOT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Upper bound on the per-node snapshot delay, which keeps nodes from all building snapshots at the same time.
 const SNAPSHOT_STAGGER: Duration = Duration::from_secs(20);
 
@@ -48,6 +48,7 @@ pub(super) fn start(context: &Arc<NodeContext>) {
     spawn_job(context, "session expiry", expire_sessions);
     spawn_job(context, "initial session", open_session);
     spawn_job(context, "membership change", complete_membership_changes);
+    spawn_job(context, "leadership", report_leadership);
     spawn_job(context, "checkpoints", checkpoint_loop);
     spawn_job(context, "digests", |context| {
         divergence_check::compute_digests(
@@ -69,7 +70,7 @@ where
 /// Stops the node if the audit log's writer gives up, because the log could never be purged again.
 async fn stop_without_audit_log_writer(context: Arc<NodeContext>) {
     while context.audit_log.is_running() {
-        sleep(WRITER_CHECK_INTERVAL).await;
+        next_tick(TICK).await;
     }
     tracing::error!(
         "the audit log cannot be written; stopping the node, which keeps the rows in its Raft log"
@@ -139,14 +140,12 @@ async fn rewind_state_time(context: &NodeContext, no_rewind_until: Instant) {
 async fn snapshot_loop(context: Arc<NodeContext>) {
     let NodeContext { node, raft, config, published_state: published, wal_metrics: wal, log, .. } = &*context;
     let policy = config.snapshot;
-    let mut ticks = interval(SNAPSHOT_CHECK_INTERVAL);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let stagger = SNAPSHOT_STAGGER.min(policy.min_interval) / 4 * u32::try_from(node % 4).unwrap_or_default();
     let (mut bytes, mut revision, mut last_snapshot) =
         (wal.bytes_written(), published.applied().borrow().revision.0, Instant::now());
     let mut last_trigger = fault_injection::current().snapshot;
     loop {
-        ticks.tick().await;
+        next_tick(TICK).await;
         if !is_running(raft) {
             return;
         }
@@ -180,7 +179,7 @@ async fn snapshot_loop(context: Arc<NodeContext>) {
 async fn next_tick_as_leader(raft: &Raft, ticks: &mut Interval) -> bool {
     loop {
         ticks.tick().await;
-        let is_leader = server_metrics(raft).state == ServerState::Leader;
+        let is_leader = raft.has_leader_role();
         if is_leader || !is_running(raft) {
             return is_leader;
         }
@@ -228,6 +227,27 @@ async fn open_session(context: Arc<NodeContext>) {
     let mut metrics = context.raft.watch_server();
     while wait_until(&mut metrics, |metrics| current_leader(metrics) != Leader::Unknown).await {
         if context.sessions.open(context.config.commit_timeout).await {
+            return;
+        }
+    }
+}
+
+/// Reports [`Topic::Leadership`]. A new leader first applies an entry of its own, so that its jobs find all earlier work.
+async fn report_leadership(context: Arc<NodeContext>) {
+    let (mut metrics, mut applied) = (context.raft.watch_server(), context.published_state.applied());
+    loop {
+        let current = metrics.borrow_and_update().clone();
+        let own_term = current.state.is_leader().then_some(current.vote.leader_id.term);
+        let report = async {
+            wait_until(&mut applied, |applied| applied.log_id.map(|id| id.leader_id.term) >= own_term).await;
+            context.published_state.subscribers.notify(Topic::Leadership.into());
+            std::future::pending().await
+        };
+        let changed = tokio::select! {
+            changed = metrics.changed() => changed,
+            never = report => never,
+        };
+        if changed.is_err() {
             return;
         }
     }

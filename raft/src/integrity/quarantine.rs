@@ -67,10 +67,11 @@ pub(crate) async fn run(context: Arc<NodeContext>) {
 async fn wait_until_outvoted(context: &NodeContext) -> u64 {
     let checkpoints = &context.divergence.checkpoints;
     loop {
-        // The timeout covers a voter that is unreachable at first.
-        let _ = timeout(RETRY_DELAY, checkpoints.mismatch.notified()).await;
         if checkpoints.diverged_nodes().is_empty() {
-            continue;
+            checkpoints.mismatch.notified().await;
+        } else {
+            // The timeout covers a voter that is unreachable at first.
+            let _ = timeout(RETRY_DELAY, checkpoints.mismatch.notified()).await;
         }
         let stored = server_metrics(&context.raft).membership_config;
         let members = stored.membership();

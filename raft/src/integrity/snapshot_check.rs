@@ -9,13 +9,13 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, SystemTime};
 
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
+use crate::concurrency::ticks::{TICK, next_tick};
 use crate::consensus::context::NodeContext;
 use crate::diagnostics::format_with_source;
 use crate::snapshot::verify;
 
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a file is read although nothing points to a problem.
 const VERIFY_INTERVAL: Duration = Duration::from_secs(600);
 
@@ -23,7 +23,7 @@ pub(crate) async fn run(context: Arc<NodeContext>) {
     let (mut verified, mut verified_at) = (None, Instant::now());
     let is_suspect = &context.peers.is_snapshot_suspect;
     loop {
-        sleep(POLL_INTERVAL).await;
+        next_tick(TICK).await;
         let Some(path) = current_path(&context) else { continue };
         let version = Some((path.clone(), modified(path.clone()).await));
         if version == verified
@@ -66,6 +66,6 @@ async fn rebuild(context: &NodeContext, path: &Path) {
     let before = built();
     // Raft ignores the trigger while it is building a snapshot.
     while built() == before && context.raft.trigger().snapshot().await.is_ok() {
-        sleep(POLL_INTERVAL).await;
+        next_tick(TICK).await;
     }
 }

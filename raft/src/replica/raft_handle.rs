@@ -43,6 +43,11 @@ impl Raft {
         self.server.clone()
     }
 
+    /// Is never behind [`Self::watch_server`] or [`Self::current_metrics`].
+    pub(crate) fn has_leader_role(&self) -> bool {
+        self.inner.server_metrics().borrow_watched().state.is_leader()
+    }
+
     pub(crate) fn current_metrics(&self) -> RaftMetrics<TypeConfig> {
         self.metrics().borrow_watched().clone()
     }

@@ -17,6 +17,7 @@ use crate::format::type_config::{Membership, NodeId};
 use crate::replica::raft_handle::ServerMetrics;
 use crate::replica::round_trip::{self, RoundTrip};
 use crate::replica::state_machine::PublishedState;
+use crate::state::topic::Topic;
 use crate::storage::wal::{DiskActivity, WalMetrics, latency_allowance};
 
 /// A log write normally takes a few milliseconds.
@@ -239,6 +240,7 @@ impl Health {
 
     pub(crate) fn quarantine(&self) {
         self.is_quarantined.store(true, Ordering::Relaxed);
+        self.published_state.subscribers.notify(Topic::Leadership.into());
     }
 
     /// See [`crate::integrity::quarantine`].

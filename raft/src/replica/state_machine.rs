@@ -25,8 +25,10 @@ use crate::diagnostics::format_with_source;
 use crate::format::batch::{Batch, Command, CommandReply, ParsedCommand};
 use crate::format::format_level;
 use crate::format::type_config::{BatchReply, Entry, LogId, Payload, StoredMembership, TypeConfig};
+use crate::replica::subscription::Subscribers;
 use crate::snapshot::{SnapshotDir, SnapshotError, SnapshotFile, state_snapshot};
 use crate::state::State;
+use crate::state::topic::Topics;
 use crate::storage::log_store;
 
 /// Delay before retrying a snapshot that failed for lack of disk space or file descriptors.
@@ -51,6 +53,7 @@ pub struct AppliedPosition {
 pub struct PublishedState {
     state: ArcSwap<State>,
     applied: watch::Sender<AppliedPosition>,
+    pub(crate) subscribers: Subscribers,
     format_level: AtomicU32,
     pub(crate) snapshots: SnapshotCounters,
     snapshot: Mutex<Option<SnapshotFile>>,
@@ -128,6 +131,7 @@ impl StateMachine {
         let published = Arc::new(PublishedState {
             state: ArcSwap::from_pointee(state.clone()),
             applied: watch::Sender::new(applied),
+            subscribers: Subscribers::default(),
             format_level: AtomicU32::new(state.format_level()),
             snapshots: SnapshotCounters::default(),
             snapshot: Mutex::new(snapshot),
@@ -170,7 +174,8 @@ impl StateMachine {
         if !rows.is_empty() {
             (self.row_sink)(rows);
         }
-        self.publish();
+        let changes = self.state.take_changes();
+        self.publish(changes);
         Ok(replies)
     }
 
@@ -211,11 +216,12 @@ impl StateMachine {
         Ok(BatchReply(replies))
     }
 
-    fn publish(&self) {
+    fn publish(&self, changes: Topics) {
         self.published.format_level.store(self.state.format_level(), Ordering::Relaxed);
         self.published.state.store(Arc::new(self.state.clone()));
         let applied = AppliedPosition { log_id: self.last_applied, revision: self.state.revision() };
         self.published.applied.send_replace(applied);
+        self.published.subscribers.notify(changes);
     }
 }
 
@@ -343,7 +349,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         (self.state, self.last_applied, self.membership) = loaded;
         self.published.snapshots.received.fetch_add(1, Ordering::Relaxed);
         self.published.set_snapshot(snapshot);
-        self.publish();
+        self.publish(Topics::ALL);
         // Freeing a large state is slow, so do it on a blocking thread to avoid delaying the next log entries.
         drop(tokio::task::spawn_blocking(move || drop(old)));
         Ok(())
@@ -379,6 +385,7 @@ impl CheckpointSlot {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt as _;
     use tessera_core::record::{Key, Record};
     use tessera_core::state::txn::{Txn, TxnId};
 
@@ -386,6 +393,7 @@ mod tests {
     use crate::format::batch::encode_command;
     use crate::format::ids::log_id;
     use crate::format::type_config::ClusterId;
+    use crate::state::topic::Topic;
 
     fn store(dir: &tempfile::TempDir) -> StateMachine {
         let snapshots = SnapshotDir::open(dir.path(), ClusterId(7)).unwrap();
@@ -399,9 +407,12 @@ mod tests {
     }
 
     fn set_level_commands(level: u32) -> Vec<bytes::Bytes> {
-        let writes = vec![(Key::FormatLevel, Some(Record::FormatLevel(level)))];
-        let txn = Txn { writes, ..Txn::default() };
-        let id = TxnId { session: 1, sequence: 1 };
+        write_commands(1, Key::FormatLevel, Some(Record::FormatLevel(level)))
+    }
+
+    fn write_commands(sequence: u64, key: Key, record: Option<Record>) -> Vec<bytes::Bytes> {
+        let txn = Txn { writes: vec![(key, record)], ..Txn::default() };
+        let id = TxnId { session: 1, sequence };
         let commands = [
             Command::OpenSession { node: 1, incarnation: [1; 16] },
             Command::Txn { id, acked_below: 0, txn },
@@ -431,6 +442,37 @@ mod tests {
             (store.published_state().format_level(), store.published_state().state().format_level()),
             (1, 1)
         );
+    }
+
+    #[test]
+    fn write_wakes_only_the_subscribers_of_its_topic() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut store = store(&dir);
+        let topics = [Topic::Configuration, Topic::Upgrades, Topic::Notices];
+        let mut subscriptions = topics.map(|topic| store.published.subscribers.subscribe(topic.into()));
+        let writes = [
+            (Key::Realm("sales".into()), Some(Record::Realm(Arc::default())), [true, false, false]),
+            (Key::Usage("T1".into()), Some(Record::Usage(Arc::default())), [false; 3]),
+            (Key::FormatLevel, Some(Record::FormatLevel(1)), [false, true, false]),
+            (Key::Notice("1".into()), None, [false, false, true]),
+            (Key::Realm("sales".into()), None, [true, false, false]),
+        ];
+        for (index, (key, record, expected)) in (1..).zip(writes) {
+            store.apply_entries(vec![entry(index, write_commands(index, key, record))]).unwrap();
+            let woken = subscriptions.each_mut().map(|changes| changes.changed().now_or_never().is_some());
+            assert_eq!(woken, expected, "write {index}");
+        }
+    }
+
+    #[tokio::test]
+    async fn installed_snapshot_wakes_subscribers() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut store = store(&dir);
+        store.apply_entries(vec![entry(1, set_level_commands(1))]).unwrap();
+        let Snapshot { meta, snapshot } = store.get_snapshot_builder().await.build_snapshot().await.unwrap();
+        let mut subscription = store.published.subscribers.subscribe(Topic::Notices.into());
+        store.install_snapshot(&meta, snapshot).await.unwrap();
+        assert!(subscription.changed().now_or_never().is_some());
     }
 
     #[tokio::test]

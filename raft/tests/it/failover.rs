@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_raft::cluster::{CommitError, Role};
+use tessera_raft::cluster::{CommitError, Role, Topic};
 use tokio::time::Instant;
 
 use crate::support::{
@@ -41,6 +41,25 @@ async fn leadership_transfer_loses_no_commits() {
     let state = nodes.converged_state().await;
     assert_eq!(counter(&*state, "t"), 200);
     assert_eq!(state.audit_head().number, 200, "nothing was applied twice");
+}
+
+#[tokio::test]
+async fn subscribers_learn_that_leadership_was_won_and_lost() {
+    let nodes = TestCluster::bootstrap(3, use_quick_elections).await;
+    let (first, target) = (nodes.leader().await, nodes.any_follower().await);
+    let wait_for_role = |node, is_leader| {
+        let store = nodes.get(node);
+        let mut changes = store.subscribe(Topic::Leadership);
+        async move {
+            changes.changed().await;
+            while store.is_leader() != is_leader {
+                changes.changed().await;
+            }
+        }
+    };
+    let (lost, won) = (wait_for_role(first, false), wait_for_role(target, true));
+    let all = async { tokio::join!(lost, won, nodes.transfer_leadership(target)) };
+    tokio::time::timeout(TEST_TIMEOUT, all).await.unwrap();
 }
 
 #[tokio::test]
