@@ -284,6 +284,14 @@ pub struct ServerTls {
 }
 
 impl ServerTls {
+    /// Returns true if the files hold exactly this certificate and key. Cheaper than [`load_server`], which checks the key.
+    #[must_use]
+    pub fn is_stored_in(&self, certificate: &Path, private_key: &Path) -> bool {
+        secret_file::read(certificate, PEM_BYTES_MAX).is_ok_and(|pem| *pem == self.certificate_pem)
+            && secret_file::read_secret(private_key, PEM_BYTES_MAX)
+                .is_ok_and(|pem| pem == self.private_key_pem)
+    }
+
     /// Returns true if the certificate is valid for `host` (RFC 6125, section 6.4).
     #[must_use]
     pub fn covers_host(&self, host: &str) -> bool {

@@ -48,4 +48,5 @@ pub use telemetry::metrics::NodeMetrics;
 pub use tessera_connectors::{admission, crypto_provider};
 pub use tessera_raft::concurrency::blocking::run_blocking;
 pub use tessera_raft::concurrency::connection_limit::{ConnectionLimit, Slot};
+pub use tessera_raft::concurrency::ticks;
 pub use tessera_raft::replica::supervisor::supervise;

@@ -1,13 +1,14 @@
 //! Starts and stops a node and its background jobs.
 
 use futures::future::BoxFuture;
+use tessera_raft::cluster::Topic;
 use tessera_raft::replica::supervisor::supervise;
 
 use crate::audit::{self, gaps, retention, signing, sinks};
 use crate::config::NodeConfig;
 use crate::jobs::{
     absences, announcer, background_mail, certificate_renewal, declared_key, key_file, key_rotation,
-    leader_loop, leavers, outbox_poller, owner_logins, record_expiry, role_binding, store_monitor,
+    leader_loop, leavers, outbox, owner_logins, record_expiry, role_binding, store_monitor,
 };
 use crate::membership::{autopilot, join_or_create, peer_ip_file, peer_monitor};
 use crate::node::{Node, StartError};
@@ -38,7 +39,7 @@ impl Node {
         self.start_job("key rotation", leader_loop::run::<key_rotation::KeyRotation>);
         self.start_job("signing keys", leader_loop::run::<id_tokens::SigningKeyRotation>);
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
-        self.start_job("outbox", leader_loop::run::<outbox_poller::OutboxPoller>);
+        self.start_job("outbox", leader_loop::run::<outbox::Outbox>);
         self.start_job("invitations", leader_loop::run::<background_mail::InvitationMailer>);
         self.start_job("notices", leader_loop::run::<background_mail::NoticeMailer>);
         self.start_job("role binding", leader_loop::run::<role_binding::RoleBinding>);
@@ -57,7 +58,10 @@ impl Node {
         self.start_job("deferred upgrade", upgrade::run_deferred);
         self.start_job("owner logins", leader_loop::run::<owner_logins::OwnerLogins>);
         self.start_job("log levels", |node| {
-            telemetry::watch_log_levels(node.config().log.level.clone(), move || node.configuration())
+            let changes = node.store().subscribe(Topic::Configuration);
+            telemetry::watch_log_levels(node.config().log.level.clone(), changes, move || {
+                node.configuration()
+            })
         });
     }
 
@@ -73,6 +77,7 @@ impl Node {
         // removed.
         join_or_create::record_removal(self);
         self.stop_tasks().await;
+        peer_ip_file::save_before_shutdown(self).await;
         audit::summary::write_before_shutdown(self).await;
         self.store().shutdown().await;
     }

@@ -28,7 +28,7 @@ use tessera_core::secret::Keyring;
 use tessera_core::state::txn::{Outcome, Revision, Txn};
 use tessera_core::time::UnixMillis;
 use tessera_core::upgrade;
-use tessera_raft::cluster::{CommitError, Role, State, Store};
+use tessera_raft::cluster::{CommitError, State, Store};
 use tessera_raft::config::{NodeTls as StoreTls, StoreConfig};
 use tessera_raft::format::format_level::FORMAT_LEVEL;
 use tokio::sync::{Semaphore, watch};
@@ -292,7 +292,7 @@ impl Node {
     }
 
     pub(crate) fn is_leader(&self) -> bool {
-        self.store().status().role == Role::Leader && !self.store().is_quarantined()
+        self.store().is_leader() && !self.store().is_quarantined()
     }
 
     pub(crate) fn connectors(&self) -> &Connectors {

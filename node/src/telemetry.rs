@@ -7,11 +7,11 @@ mod raft_noise;
 mod request_context;
 
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
 
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::maintenance::LOG_LEVEL;
 use tessera_core::settings::Settings;
+use tessera_raft::cluster::Subscription;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
 use tracing_subscriber::{EnvFilter, Layer as _, Registry, reload};
@@ -20,9 +20,6 @@ use self::raft_noise::HideRaftNoise;
 use self::request_context::WithRequestContext;
 pub use self::request_context::{RequestLogContext, request_span};
 use crate::config::{LogFormat, LogSection, is_log_level};
-
-/// How often the replicated log levels are checked.
-const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Replaces the active log filter.
 static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
@@ -58,11 +55,14 @@ fn filter_for(levels: &str) -> Result<EnvFilter, tracing_subscriber::filter::Par
 }
 
 /// Applies the replicated log levels (`/maintenance/setLogLevel`) on top of the node's locally configured levels.
-pub(crate) async fn watch_log_levels(local_levels: String, configuration: impl Fn() -> Arc<Configuration>) {
+pub(crate) async fn watch_log_levels(
+    local_levels: String,
+    mut changes: Subscription,
+    configuration: impl Fn() -> Arc<Configuration>,
+) {
     let Some(handle) = FILTER.get() else { return };
     let mut active = local_levels.clone();
     loop {
-        tokio::time::sleep(INTERVAL).await;
         let requested = merge_levels(&local_levels, &configuration().settings);
         if requested != active {
             match filter_for(&requested).map(|filter| handle.reload(filter)) {
@@ -72,6 +72,7 @@ pub(crate) async fn watch_log_levels(local_levels: String, configuration: impl F
             }
             active = requested;
         }
+        changes.changed().await;
     }
 }
 

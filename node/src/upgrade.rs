@@ -11,6 +11,8 @@ use tessera_core::state::level_of;
 use tessera_core::upgrade::admin_tokens::{self, find_deferred};
 use tessera_core::upgrade::progress::RaiseLevel;
 use tessera_core::upgrade::{AFTER_RISE, BEFORE_SERVING, connections, has_been_converted, is_pending};
+use tessera_raft::cluster::Topic;
+use tessera_raft::concurrency::ticks::{TICK, next_tick};
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
@@ -19,7 +21,6 @@ use crate::node::Node;
 
 /// Requests wait for the conversions, so they start without a noticeable delay.
 const PENDING_INTERVAL: Duration = Duration::from_millis(100);
-const INTERVAL: Duration = Duration::from_secs(1);
 /// Spares a database that is down for long, once nothing waits.
 const RETRY_DELAY: Duration = Duration::from_secs(30);
 
@@ -31,31 +32,38 @@ pub(crate) async fn run(node: Node) {
         let (state, status) = (node.store().view(), node.store().status());
         let (level, is_pending) = (level_of(&*state), is_pending(&*state));
         let (result, retry_delay) = if is_pending {
-            (convert_before_serving(&node, level).await, INTERVAL)
+            (convert_before_serving(&node, level).await, TICK)
         } else if level < status.supported_level.max(FORMAT_LEVEL) {
-            (rise(&node, level).await, INTERVAL)
+            (rise(&node, level).await, TICK)
         } else if AFTER_RISE.iter().all(|conversion| conversion.is_done(&*state)) {
             return;
         } else if node.is_leader() {
             (conversions::run(&node, &AFTER_RISE).await, RETRY_DELAY)
         } else {
-            (Ok(()), INTERVAL)
+            (Ok(()), TICK)
         };
         drop(state);
         let error = result.err().map(|error| error.to_string());
         if let Some(error) = error.as_ref().filter(|_| error != last_error) {
             tracing::error!(%error, "failed to upgrade the stored data, will retry");
         }
-        let interval = if is_pending { PENDING_INTERVAL } else { INTERVAL };
-        sleep(if error.is_some() { retry_delay } else { interval }).await;
+        if error.is_some() {
+            sleep(retry_delay).await;
+        } else if is_pending {
+            sleep(PENDING_INTERVAL).await;
+        } else {
+            // The level may rise once the peers are upgraded, which no record shows.
+            next_tick(TICK).await;
+        }
         last_error = error;
     }
 }
 
 /// Converts the administrators' tokens that had to wait for their directory. Ends when none is left.
 pub(crate) async fn run_deferred(node: Node) {
+    let mut changes = node.store().subscribe(Topic::Upgrades);
     while !has_been_converted(&*node.store().view()) {
-        sleep(PENDING_INTERVAL).await;
+        changes.changed().await;
     }
     loop {
         let state = node.store().view();

@@ -9,6 +9,7 @@ use tessera_core::decide::cluster::audit_gaps::RecordGap;
 use tessera_core::record::AuditGapV1;
 use tessera_raft::audit_log::RowReader;
 use tessera_raft::cluster::{AuditLogError, LostRows};
+use tessera_raft::concurrency::ticks::TICK;
 use tokio::task::spawn_blocking;
 
 use super::signing::{PublicKey, SignAuditError};
@@ -25,7 +26,7 @@ pub(crate) struct GapRecorder {
 }
 
 impl LeaderJob for GapRecorder {
-    const INTERVAL: Duration = Duration::from_secs(1);
+    const INTERVAL: Duration = TICK;
 
     async fn step(&mut self, node: &Node) -> StepResult {
         const FAILED: &str = "failed to record a gap in the audit log";

@@ -17,6 +17,7 @@ use tessera_core::secret::Keyring;
 use tessera_core::time::UnixMillis;
 use tessera_raft::audit_log::RowReader;
 use tessera_raft::cluster::{AuditLogError, AuditLogHead, State};
+use tessera_raft::concurrency::ticks::TICK;
 use tokio::task::spawn_blocking;
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
@@ -143,8 +144,8 @@ pub(crate) struct Signer {
 }
 
 impl LeaderJob for Signer {
-    /// How often the leader checks for unsigned rows.
-    const INTERVAL: Duration = Duration::from_secs(1);
+    /// Every login adds a row, so a timer wakes this job less often than the rows would.
+    const INTERVAL: Duration = TICK;
 
     async fn step(&mut self, node: &Node) -> StepResult {
         let (head, now, audit_log) =

@@ -4,7 +4,7 @@
 
 mod delivery;
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +13,9 @@ use tessera_core::audit::event::Event;
 use tessera_core::decide::system::sinks::cursor;
 use tessera_core::record::SinkV1;
 use tessera_core::user::SinkName;
-use tokio::task::{AbortHandle, JoinSet, spawn_blocking};
+use tessera_raft::cluster::Topic;
+use tessera_raft::replica::supervisor::supervise;
+use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::timeout;
 
 use self::delivery::Delivery;
@@ -23,30 +25,41 @@ use crate::node::Node;
 /// Shorter than a request's timeout, so that the caller learns the cause.
 const TEST_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Keeps one task running for each enabled sink while this node is the leader.
+/// Keeps one task running for each sink while this node is the leader.
 #[derive(Default)]
 pub(crate) struct SinkTasks {
     /// Dropping the set aborts the tasks.
     tasks: JoinSet<()>,
-    running: BTreeMap<SinkName, AbortHandle>,
+    started: BTreeSet<SinkName>,
 }
 
 impl LeaderJob for SinkTasks {
-    const INTERVAL: Duration = Duration::from_millis(200);
+    const TOPICS: &[Topic] = &[Topic::Configuration];
 
     async fn step(&mut self, node: &Node) -> StepResult {
-        let Self { tasks, running } = self;
-        while tasks.try_join_next().is_some() {}
-        running.retain(|_, task| !task.is_finished());
-        for (name, sink) in node.configuration().sinks.iter().filter(|(_, sink)| sink.is_enabled) {
-            let start = || tasks.spawn(Delivery::new(node.clone(), name.clone(), sink.clone()).run());
-            running.entry(name.clone()).or_insert_with(start);
+        for name in node.configuration().sinks.keys() {
+            if self.started.insert(name.clone()) {
+                let (node, name) = (node.clone(), name.clone());
+                self.tasks.spawn(supervise("event sink", move || deliver(node.clone(), name.clone())));
+            }
         }
         Ok(Progress::Idle)
     }
 
     fn stand_by(&mut self) {
-        self.tasks.abort_all();
+        *self = Self::default();
+    }
+}
+
+/// Delivers to each enabled definition of a sink in turn. Outlives a removed sink, which may be added again.
+async fn deliver(node: Node, name: SinkName) {
+    let mut changes = node.store().subscribe(Topic::Configuration);
+    loop {
+        let enabled = node.configuration().sinks.get(&name).filter(|sink| sink.is_enabled).cloned();
+        match enabled {
+            Some(sink) => Delivery::new(node.clone(), name.clone(), sink).run().await,
+            None => changes.changed().await,
+        }
     }
 }
 

@@ -3,10 +3,12 @@
 use std::time::Duration;
 
 use tessera_core::decide::protection::dropped_rows::{ACTION, SummarizeDroppedRows};
+use tessera_raft::concurrency::ticks::next_tick;
 
 use crate::node::Node;
 
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// Lets the first summary cover more than one row, and spaces the attempts to commit it.
+const COLLECTION_PERIOD: Duration = Duration::from_secs(2);
 /// The minimum time between two summaries, which bounds what a flood adds to the log.
 const SUMMARY_INTERVAL: Duration = Duration::from_secs(60);
 /// A stopping node may have no quorum.
@@ -25,7 +27,11 @@ async fn write(node: &Node) -> bool {
 
 pub(crate) async fn write_periodically(node: Node) {
     loop {
-        tokio::time::sleep(if write(&node).await { SUMMARY_INTERVAL } else { POLL_INTERVAL }).await;
+        node.dropped_rows().wait_for_rows().await;
+        next_tick(COLLECTION_PERIOD).await;
+        if write(&node).await {
+            tokio::time::sleep(SUMMARY_INTERVAL).await;
+        }
     }
 }
 

@@ -10,6 +10,7 @@ use tessera_core::record::ResolverV1;
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
 use tessera_core::state::is_level_current;
 use tessera_core::user::ResolverSpec;
+use tessera_raft::cluster::Topic;
 use tokio::time::Instant;
 
 use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
@@ -31,12 +32,15 @@ pub(crate) struct Absences {
 }
 
 impl LeaderJob for Absences {
-    const INTERVAL: Duration = Duration::from_secs(2);
+    const TOPICS: &[Topic] = &[Topic::Configuration, Topic::Upgrades];
+    const RETRY_DELAY: Duration = Duration::from_secs(2);
 
     async fn step(&mut self, node: &Node) -> StepResult {
+        if node.readiness().is_err() {
+            return Ok(Progress::NextTick);
+        }
         let covered = shared_realms(node);
-        if node.readiness().is_err()
-            || !is_level_current(&*node.store().view())
+        if !is_level_current(&*node.store().view())
             || self.last_run.as_ref().is_some_and(|(last, due)| *last == covered && Instant::now() < *due)
         {
             return Ok(Progress::Idle);

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tessera_core::decide::system::doctor::{Fault, FaultKind};
+use tessera_raft::concurrency::ticks::next_tick;
 
 use crate::announcements::disk_and_clock::NodeHealth;
 use crate::announcements::{faults, name_word, shared_key_words};
@@ -14,7 +15,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 pub(crate) async fn announce_periodically(node: Node) {
     loop {
         announce(&node);
-        tokio::time::sleep(INTERVAL).await;
+        next_tick(INTERVAL).await;
     }
 }
 

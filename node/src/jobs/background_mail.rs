@@ -15,6 +15,7 @@ use tessera_core::decide::rollout::sending::{Delivery, PrepareBatch, RecordDeliv
 use tessera_core::decision::facts::{Answer, ProviderTest, Question};
 use tessera_core::message::{OutgoingMessage, ProviderRef, Urgency};
 use tessera_core::record::Channel;
+use tessera_raft::cluster::Topic;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
@@ -38,14 +39,17 @@ pub(crate) struct InvitationMailer {
 }
 
 impl LeaderJob for InvitationMailer {
-    const INTERVAL: Duration = Duration::from_millis(200);
+    const TOPICS: &[Topic] = &[Topic::InvitationJobs];
     const RETRY_DELAY: Duration = Duration::from_secs(1);
 
     async fn step(&mut self, node: &Node) -> StepResult {
+        let store = node.store();
         if self.waiting.is_empty() {
-            self.waiting = due_jobs(&*node.store().view(), node.store().now()).into();
+            self.waiting = due_jobs(&*store.view(), store.now()).into();
         }
-        let Some(job) = self.waiting.pop_front() else { return Ok(Progress::Idle) };
+        let Some(job) = self.waiting.pop_front() else {
+            return Ok(Progress::until_due(store.now(), |at| !due_jobs(&*store.view(), at).is_empty()));
+        };
         send_invitations(node, job).await.map_err(|error| {
             tracing::warn!(job, %error, "failed to advance an invitation job, will retry");
             Failure
@@ -84,13 +88,14 @@ async fn send_invitations(node: &Node, job: u32) -> Result<(), JobError> {
 pub(crate) struct NoticeMailer;
 
 impl LeaderJob for NoticeMailer {
-    const INTERVAL: Duration = Duration::from_millis(200);
+    const TOPICS: &[Topic] = &[Topic::Notices];
     const RETRY_DELAY: Duration = Duration::from_secs(5);
 
     async fn step(&mut self, node: &Node) -> StepResult {
         let store = node.store();
-        if queue_len(&*store.view()) == 0 || due_notices(&*store.view(), store.now()).is_empty() {
-            return Ok(Progress::Idle);
+        let is_due_at = |at| !due_notices(&*store.view(), at).is_empty();
+        if !is_due_at(store.now()) {
+            return Ok(Progress::until_due(store.now(), is_due_at));
         }
         send_notices(node)
             .await

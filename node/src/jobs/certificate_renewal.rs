@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tessera_connectors::error_chain;
 use tessera_raft::cluster::OpenError;
+use tessera_raft::concurrency::ticks::next_tick;
 
 use crate::certificates::{self, IssueError, TlsError};
 use crate::config::NodeConfig;
@@ -88,7 +89,7 @@ pub(crate) async fn renew_periodically(node: Node) {
     };
     let mut in_use = Vec::new();
     loop {
-        tokio::time::sleep(CHECK_INTERVAL_MAX.min(lifetime / CHECKS_PER_LIFETIME)).await;
+        next_tick(CHECK_INTERVAL_MAX.min(lifetime / CHECKS_PER_LIFETIME)).await;
         let (node, previous) = (node.clone(), in_use.clone());
         match tokio::task::spawn_blocking(move || renew_and_reload(&node, lifetime, &previous)).await {
             Ok(Ok(certificate)) => in_use = certificate,

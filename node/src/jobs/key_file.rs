@@ -7,14 +7,16 @@ use std::time::Duration;
 
 use tessera_core::decide::cluster::key_rotation::{ClusterKeyUsage, current_key};
 use tessera_core::secret::KeyId;
+use tessera_raft::cluster::{State, Topic};
+use tessera_raft::concurrency::ticks::next_tick;
 use tokio::task::spawn_blocking;
 
 use crate::jobs::announcer::announce;
 use crate::keys::{self, KeyCheck};
 use crate::node::{Fatal, Node};
 
-/// How often this node's keys are verified against the replicated key check record.
-const KEY_CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// The pause between attempts to find missing keys while there is no leader.
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// How often the key file is read again.
 const KEY_FILE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Number of key file reloads between checks of whether keys removed from the file are still in use.
@@ -23,31 +25,37 @@ const RECHECK_ROUNDS: u32 = 15;
 /// Stops the node if its keys do not match the cluster's. This is detected once the node has caught up, or when
 /// another key becomes current.
 pub(crate) async fn watch_keys(node: Node) {
-    let (mut checked, mut complete) = (None, false);
+    let mut changes = node.store().subscribe(Topic::ClusterSecrets);
+    let mut is_complete = false;
     loop {
-        let state = node.store().view();
-        let found = current_key(&*state);
-        if checked != found {
-            match keys::check(&*state, &node.keyring()) {
-                KeyCheck::Mismatch => {
-                    tracing::error!("{}", Fatal::WrongKeys);
-                    return node.fail(Fatal::WrongKeys);
-                }
-                KeyCheck::Match | KeyCheck::Unknown => checked = found,
-            }
+        if has_wrong_keys(&node).await {
+            tracing::error!("{}", Fatal::WrongKeys);
+            return node.fail(Fatal::WrongKeys);
         }
-        if !complete && checked.is_some() {
-            // The check fails while there is no leader, and is retried in the next round.
-            if let Some(missing) = missing_keys(&node).await {
-                if !missing.is_empty() {
-                    tracing::error!(keys = ?missing, "{}", Fatal::MissingKeys);
-                    return node.fail(Fatal::MissingKeys);
-                }
-                complete = true;
+        if !is_complete && current_key(&*node.store().view()).is_some() {
+            let Some(missing) = missing_keys(&node).await else {
+                tokio::time::sleep(RETRY_DELAY).await;
+                continue;
+            };
+            if !missing.is_empty() {
+                tracing::error!(keys = ?missing, "{}", Fatal::MissingKeys);
+                return node.fail(Fatal::MissingKeys);
             }
+            is_complete = true;
         }
-        tokio::time::sleep(KEY_CHECK_INTERVAL).await;
+        changes.changed().await;
     }
+}
+
+/// A node that replays the log passes keys that have since been retired, so the newest available state decides.
+async fn has_wrong_keys(node: &Node) -> bool {
+    let store = node.store();
+    let is_wrong = |state: &State| keys::check(state, &node.keys().keyring_for(state)) == KeyCheck::Mismatch;
+    if !is_wrong(&store.view()) {
+        return false;
+    }
+    let newest = store.barrier().await.unwrap_or_else(|_| store.view());
+    is_wrong(&newest)
 }
 
 /// Returns the keys that the cluster needs but this node lacks, or `None` if the cluster is unavailable.
@@ -66,7 +74,7 @@ pub(crate) async fn watch_key_file(node: Node) {
     let mut missing_ids: Vec<KeyId> = Vec::new();
     let mut rounds = 0_u32;
     loop {
-        tokio::time::sleep(KEY_FILE_POLL_INTERVAL).await;
+        next_tick(KEY_FILE_POLL_INTERVAL).await;
         let reader = node.clone();
         let reload = spawn_blocking(move || reader.inner.key_loader.reload(reader.config()));
         let problem = match reload.await {

@@ -8,6 +8,7 @@ use tessera_core::decide::cluster::key_rotation::{Reseal, current_key, stale_rec
 use tessera_core::record::Key;
 use tessera_core::secret::KeyId;
 use tessera_core::state::txn::Revision;
+use tessera_raft::cluster::Topic;
 use tokio::task::spawn_blocking;
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
@@ -26,10 +27,9 @@ pub(crate) struct KeyRotation {
 }
 
 impl LeaderJob for KeyRotation {
-    /// How often the leader checks for secrets to re-encrypt.
-    const INTERVAL: Duration = Duration::from_millis(500);
+    const TOPICS: &[Topic] = &[Topic::ClusterSecrets];
     /// Retry delay after a pass that could not re-encrypt every secret.
-    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(Duration::from_secs(30));
+    const RETRY_DELAY: Duration = Duration::from_secs(30);
 
     async fn step(&mut self, node: &Node) -> StepResult {
         let Some((current, revision)) = current_key(&*node.store().view()) else {
@@ -47,8 +47,8 @@ impl LeaderJob for KeyRotation {
                 );
                 return Err(Failure);
             }
-            // Leadership was lost or the cluster is unavailable. Retry in the next round.
-            None => {}
+            // Leadership was lost or the cluster is unavailable.
+            None => return Ok(Progress::NextTick),
         }
         Ok(Progress::Idle)
     }

@@ -9,6 +9,7 @@ use tessera_core::decide::leavers::schedule::{FinishRun, TrackRecording, is_due}
 use tessera_core::decide::usage::idle::job_state;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{DirectoryProblem, LeaversRunV1, LeaversV1, PlanId};
+use tessera_raft::cluster::Topic;
 
 use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::Node;
@@ -20,16 +21,17 @@ const PLAN_ACTION: &str = "leavers/plan";
 pub(crate) struct Leavers;
 
 impl LeaderJob for Leavers {
-    const INTERVAL: Duration = Duration::from_millis(500);
+    const TOPICS: &[Topic] = &[Topic::Leavers, Topic::Configuration, Topic::Upgrades];
     /// Each attempt lists all directories, so it is not repeated quickly.
-    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(Duration::from_secs(30));
+    const RETRY_DELAY: Duration = Duration::from_secs(30);
 
     async fn step(&mut self, node: &Node) -> StepResult {
         let job = job_state(&*node.store().view());
         advance(node, &job)
             .await
             .map_err(|error| Failure::warning("failed to run the leavers job, will retry", &error))?;
-        Ok(Progress::Idle)
+        let (job, configuration) = (job_state(&*node.store().view()), node.configuration());
+        Ok(Progress::until_due(node.store().now(), |at| is_due(&job, &configuration.settings, at)))
     }
 
     fn observe(&mut self, node: &Node) {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tessera_core::decide::tokens::ownership::owner_logins::{RecordLogins, tokens_without_login};
+use tessera_raft::cluster::Topic;
 use tokio::task::spawn_blocking;
 
 use super::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
@@ -15,13 +16,13 @@ const BATCH_SIZE: usize = 200;
 pub(crate) struct OwnerLogins;
 
 impl LeaderJob for OwnerLogins {
-    const INTERVAL: Duration = Duration::from_secs(2);
-    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(Duration::from_secs(60));
+    const TOPICS: &[Topic] = &[Topic::OwnersWithoutLogin];
+    const RETRY_DELAY: Duration = Duration::from_secs(60);
 
     async fn step(&mut self, node: &Node) -> StepResult {
         const FAILED: &str = "failed to look up token owners, will retry";
         if node.readiness().is_err() {
-            return Ok(Progress::Idle);
+            return Ok(Progress::NextTick);
         }
         match record_logins(node).await {
             Ok(true) => Ok(Progress::Idle),

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use tessera_connectors::error_chain;
 use tessera_core::decide::system::doctor::FaultKind;
+use tessera_raft::concurrency::ticks::next_tick;
 use tokio::task::spawn_blocking;
 
 use crate::config::{ConfigError, NodeConfig};
@@ -29,7 +30,7 @@ pub async fn run(node: Node, file: PathBuf, environment: Vec<(String, String)>) 
                 }
             }
         }
-        tokio::time::sleep(INTERVAL).await;
+        next_tick(INTERVAL).await;
     }
 }
 

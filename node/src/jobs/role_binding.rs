@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tessera_core::decide::admins::roles::{BindRole, unbound_roles};
+use tessera_raft::cluster::Topic;
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
 use crate::node::Node;
@@ -12,8 +13,8 @@ use crate::node::Node;
 pub(crate) struct RoleBinding;
 
 impl LeaderJob for RoleBinding {
-    const INTERVAL: Duration = Duration::from_secs(1);
-    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(Duration::from_secs(10));
+    const TOPICS: &[Topic] = &[Topic::Configuration];
+    const RETRY_DELAY: Duration = Duration::from_secs(10);
 
     async fn step(&mut self, node: &Node) -> StepResult {
         // The doctor reports these resolvers.

@@ -1,11 +1,9 @@
 //! Monitors this node's store, disk and clock.
 
-use std::time::Duration;
+use tessera_raft::concurrency::ticks::{TICK, next_tick};
 
 use crate::announcements::disk_and_clock::NodeHealth;
 use crate::node::{Fatal, Node};
-
-const STORE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Publishes disk, clock and certificate metrics, logs warnings, and stops the node if replication has stopped for good.
 pub(crate) async fn watch_store(node: Node) {
@@ -28,6 +26,6 @@ pub(crate) async fn watch_store(node: Node) {
             health.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
         }
         previous_alarms = alarms;
-        tokio::time::sleep(STORE_CHECK_INTERVAL).await;
+        next_tick(TICK).await;
     }
 }

@@ -15,7 +15,8 @@ use std::time::Duration;
 use tessera_core::decide::cluster::node_registry::{RetireNode, format_id_list, nodes};
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::record::{NodeEntry, NodesV1};
-use tessera_raft::cluster::{LocalStatus, NodeStatus, Role};
+use tessera_raft::cluster::{LocalStatus, NodeStatus, Role, Topic};
+use tessera_raft::concurrency::ticks::TICK;
 use tokio::time::Instant;
 
 use self::address_probe::AddressProbe;
@@ -27,38 +28,33 @@ use self::voters_file::DeclaredVoters;
 use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
-/// Interval for polling the members' status.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
-
 /// Manages membership whenever this node is the leader.
 #[derive(Default)]
 pub(crate) struct Autopilot {
     tracker: HealthTracker,
     probe: AddressProbe,
-    last_poll: Option<Instant>,
 }
 
 impl LeaderJob for Autopilot {
-    /// How often to compare the actual and desired membership. The comparison is cheap.
-    const INTERVAL: Duration = Duration::from_millis(100);
-    const RETRY_DELAY: Duration = Self::INTERVAL.saturating_add(POLL_INTERVAL);
+    const TOPICS: &[Topic] = &[Topic::Nodes];
+    const RETRY_DELAY: Duration = TICK;
 
     async fn step(&mut self, node: &Node) -> StepResult {
         let status = node.store().status();
         if status.role != Role::Leader || !status.has_quorum {
             self.stand_by();
-            return Ok(Progress::Idle);
+            return Ok(Progress::Soon);
         }
         // Wait while a membership change is in progress, but keep the health data, which remains valid.
         if status.in_joint_consensus {
-            return Ok(Progress::Idle);
+            return Ok(Progress::Soon);
         }
         let record = nodes(&*node.store().view());
-        let due = self.last_poll.is_none_or(|at| at.elapsed() >= POLL_INTERVAL);
-        if *record == NodesV1::default() || !(due || needs_reconciling(&record, &status)) {
+        if *record == NodesV1::default() {
             return Ok(Progress::Idle);
         }
-        self.last_poll = Some(Instant::now());
+        // Nothing reports that a learner has caught up, or that a member has failed.
+        let progress = if needs_reconciling(&record, &status) { Progress::Soon } else { Progress::NextTick };
         let answers = node.store().cluster_status().await;
         self.tracker.record(&answers, Instant::now(), |id| node.store().lag(id));
         let zone = leader_zone(node);
@@ -90,7 +86,7 @@ impl LeaderJob for Autopilot {
                 .await
                 .map_err(|error| Failure::warning("failed to change cluster membership, retrying", &error))?;
         }
-        Ok(Progress::Idle)
+        Ok(progress)
     }
 
     fn stand_by(&mut self) {

@@ -15,6 +15,7 @@ use tessera_core::decision::facts::Caller;
 use tessera_core::record::{NodeEntry, NodesV1};
 use tessera_core::secret::SecretText;
 use tessera_raft::cluster::{JoinDecision, JoinRequest, JoinResponse};
+use tessera_raft::concurrency::ticks::{TICK, next_tick};
 use tokio::time::{Instant, sleep};
 
 use crate::config::{AdminSection, NodeConfig};
@@ -30,6 +31,7 @@ const BOOTSTRAP_PEER_TIMEOUT: Duration = Duration::from_secs(3);
 const CONTACT_WAIT: Duration = Duration::from_millis(1500);
 /// Retry delay while the cluster has no leader yet.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
+/// How often a node checks its membership while that is in doubt.
 const MEMBERSHIP_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// After this long without a leader, a node asks its peers whether it is still a member.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(3);
@@ -323,9 +325,9 @@ pub(crate) fn record_removal(node: &Node) {
 /// Stops the node if it has been removed, and notifies the cluster if its address has changed.
 pub(crate) async fn watch_membership(node: Node) {
     let own = node.config().node.id;
-    let mut leader_seen_at = Instant::now();
+    let (mut leader_seen_at, mut is_settled) = (Instant::now(), false);
     loop {
-        sleep(MEMBERSHIP_CHECK_INTERVAL).await;
+        next_tick(if is_settled { TICK } else { MEMBERSHIP_CHECK_INTERVAL }).await;
         let store = node.store();
         if !store.is_admitted() {
             continue;
@@ -338,7 +340,11 @@ pub(crate) async fn watch_membership(node: Node) {
             leader_seen_at = Instant::now();
         }
         let leaderless = leader_seen_at.elapsed() >= LEADERLESS_TIMEOUT;
-        match nodes(&*store.view()).nodes.get(&own) {
+        let registry = nodes(&*store.view());
+        let entry = registry.nodes.get(&own);
+        is_settled =
+            status.has_quorum && status.members.len() > 1 && matches!(entry, Some(NodeEntry::Member(_)));
+        match entry {
             Some(NodeEntry::Retired(_)) if leaderless || !status.voters.contains(&own) => {
                 tracing::info!("{}", Fatal::Removed);
                 record_removal(&node);

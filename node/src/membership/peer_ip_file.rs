@@ -7,15 +7,14 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
-use std::time::Duration;
 
+use tessera_raft::concurrency::ticks::{TICK, next_tick};
 use tokio::task::spawn_blocking;
 
 use crate::keys::secret_file;
 use crate::node::Node;
 
 const FILE_BYTES_MAX: u64 = 64 * 1024;
-const SAVE_INTERVAL: Duration = Duration::from_millis(200);
 
 fn path(node: &Node) -> PathBuf {
     node.config().node.data_dir.join("peer-ips")
@@ -29,19 +28,29 @@ pub(crate) async fn persist(node: Node) {
         node.store().peer_ips().lock().entry(*id).or_insert(*ip);
     }
     loop {
-        tokio::time::sleep(SAVE_INTERVAL).await;
+        next_tick(TICK).await;
         let current = current_ips(&node);
-        if current == saved || current.is_empty() {
-            continue;
+        if current != saved && !current.is_empty() {
+            save(&node, &current).await;
+            saved = current;
         }
-        let text: String = current.iter().map(|(id, ip)| format!("{id} {ip}\n")).collect();
-        let path = path(&node);
-        if let Ok(Err(error)) =
-            spawn_blocking(move || secret_file::replace_secret(&path, text.as_bytes())).await
-        {
-            tracing::warn!(%error, "failed to save the peers' IP addresses");
-        }
-        saved = current;
+    }
+}
+
+/// In a rolling restart, the previous node may have got its new address since the last tick.
+pub(crate) async fn save_before_shutdown(node: &Node) {
+    let current = current_ips(node);
+    if !current.is_empty() {
+        save(node, &current).await;
+    }
+}
+
+async fn save(node: &Node, ips: &BTreeMap<u64, IpAddr>) {
+    let text: String = ips.iter().map(|(id, ip)| format!("{id} {ip}\n")).collect();
+    let path = path(node);
+    if let Ok(Err(error)) = spawn_blocking(move || secret_file::replace_secret(&path, text.as_bytes())).await
+    {
+        tracing::warn!(%error, "failed to save the peers' IP addresses");
     }
 }
 

@@ -3,13 +3,12 @@
 //! Heartbeats answer most polls. The others also tell every peer this node's current IP address.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use tessera_raft::cluster::NodeStatus;
+use tessera_raft::concurrency::ticks::{TICK, next_tick};
 
 use crate::node::Node;
 
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A peer is reported after this many consecutive failed polls, so a quick restart logs nothing.
 const FAILURES_BEFORE_WARNING: u32 = 5;
 
@@ -37,7 +36,7 @@ pub(crate) async fn run(node: Node) {
     let mut failures = BTreeMap::<u64, Failures>::new();
     loop {
         // A slow peer must not stretch the interval: a follower measures its lag by what the other peers have applied.
-        let next_poll = tokio::time::sleep(POLL_INTERVAL);
+        let next_poll = next_tick(TICK);
         let members = node.describe_members(node.store().recent_cluster_status().await).await;
         failures.retain(|id, _| members.names.contains_key(id));
         for (NodeStatus { id, raft_addr: address, reachable, error, .. }, _) in &members.nodes {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use tessera_api::{Pem, Tls};
 use tessera_node::certificates::{self, ServerTls};
+use tessera_node::ticks::{TICK, next_tick};
 use tessera_node::{Node, NodeConfig};
 use tokio::task::spawn_blocking;
 
@@ -14,7 +15,6 @@ use crate::command::prelude::*;
 use crate::command::timestamp::now;
 use crate::exit;
 
-const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of failed reloads before a warning is logged. The certificate file and the key file are not replaced at the
 /// same instant, so a brief mismatch is normal.
 const FAILURES_BEFORE_WARNING: u32 = 3;
@@ -76,15 +76,24 @@ impl ListenerCertificates {
             if let Some(https) = &self.https {
                 node.certificates().set_https(&https.current);
             }
-            tokio::time::sleep(RELOAD_INTERVAL).await;
-            let mut has_changed = self.node.reload().await;
-            if let Some(https) = &mut self.https {
-                has_changed |= https.reload().await;
-            }
-            if has_changed && let Err(error) = self.install() {
-                tracing::warn!(error = %exit::explain_error(&error), "failed to install the new certificate");
+            next_tick(TICK).await;
+            let copy = self.clone();
+            if let Ok(reloaded) = spawn_blocking(move || copy.reload()).await {
+                self = reloaded;
             }
         }
+    }
+
+    /// Blocks while it reads the files.
+    fn reload(mut self) -> Self {
+        let mut has_changed = self.node.reload();
+        if let Some(https) = &mut self.https {
+            has_changed |= https.reload();
+        }
+        if has_changed && let Err(error) = self.install() {
+            tracing::warn!(error = %exit::explain_error(&error), "failed to install the new certificate");
+        }
+        self
     }
 }
 
@@ -117,8 +126,12 @@ impl WatchedCertificateFiles {
     }
 
     /// Returns true if the files hold a new, usable certificate.
-    async fn reload(&mut self) -> bool {
-        let loaded = match self.read().await {
+    fn reload(&mut self) -> bool {
+        if self.current.is_stored_in(&self.certificate, &self.private_key) {
+            self.last_failure = None;
+            return false;
+        }
+        let loaded = match self.read() {
             Ok(loaded) => loaded,
             Err(error) => {
                 self.record_failure(exit::explain_error(&error));
@@ -135,9 +148,8 @@ impl WatchedCertificateFiles {
         true
     }
 
-    async fn read(&self) -> anyhow::Result<ServerTls> {
-        let (certificate, private_key) = (self.certificate.clone(), self.private_key.clone());
-        let loaded = spawn_blocking(move || certificates::load_server(&certificate, &private_key)).await??;
+    fn read(&self) -> anyhow::Result<ServerTls> {
+        let loaded = certificates::load_server(&self.certificate, &self.private_key)?;
         anyhow::ensure!(
             !has_expired(&loaded) || has_expired(&self.current),
             "the certificate in {} has expired",

@@ -8,10 +8,12 @@ use std::io;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::time::Duration;
 
+use tessera_node::ticks::{TICK, next_tick};
 use tessera_node::{Node, NotReady};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// How often readiness is checked while `systemctl start` waits.
+const STARTUP_INTERVAL: Duration = Duration::from_millis(250);
 /// How long to wait for something that may need another node or an operator. A leader contacts every member at least
 /// once a second.
 const BLOCKED_TIMEOUT: Duration = Duration::from_secs(3);
@@ -44,7 +46,7 @@ pub(super) async fn report_state(node: Node) {
             tracing::warn!(%error, "failed to notify systemd");
         }
         last_message = message;
-        sleep(POLL_INTERVAL).await;
+        next_tick(if has_started { TICK } else { STARTUP_INTERVAL }).await;
     }
 }
 

@@ -14,14 +14,15 @@ use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
 use tessera_core::record::SinkV1;
 use tessera_core::user::SinkName;
 use tessera_raft::audit_log::{AuditLogError, ChainedRow, consecutive};
+use tessera_raft::cluster::Topic;
 use tokio::task::{spawn_blocking, yield_now};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::open_client;
 use crate::node::Node;
 
 /// Rows are collected for this long, so that each read and write carries many events under load.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const COLLECTION_TIME: Duration = Duration::from_millis(100);
 const READ_ROWS_MAX: usize = 2000;
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_DELAY_MIN: Duration = Duration::from_millis(500);
@@ -145,10 +146,26 @@ impl Delivery {
                 }
             }
             if rows.len() < READ_ROWS_MAX {
-                sleep(POLL_INTERVAL).await;
+                sleep(COLLECTION_TIME).await;
+                if client.is_idle() && self.end.is_none() {
+                    self.wait_for_work(sent).await;
+                }
             }
         }
         Ok(client.close().await?)
+    }
+
+    /// Waits for the row after `sent`, for a changed definition, or until the cursor is due to be stored.
+    async fn wait_for_work(&self, sent: u64) {
+        tokio::select! {
+            () = self.node.store().wait_for_audit_row(sent + 1) => {}
+            () = wait_for_change(&self.node, &self.name, &self.sink) => {}
+            () = sleep_until(self.committed_at + COMMIT_INTERVAL), if self.is_ahead_of_cursor() => {}
+        }
+    }
+
+    fn is_ahead_of_cursor(&self) -> bool {
+        self.confirmed > cursor::read(&*self.node.store().view(), &self.name).position
     }
 
     /// The cursor can be anywhere inside the range that no peer has provided.
@@ -204,9 +221,7 @@ impl Delivery {
                 tracing::info!(sink = %self.name, "event delivery has resumed");
             }
         }
-        if self.committed_at.elapsed() >= COMMIT_INTERVAL
-            && self.confirmed > cursor::read(&*self.node.store().view(), &self.name).position
-        {
+        if self.committed_at.elapsed() >= COMMIT_INTERVAL && self.is_ahead_of_cursor() {
             self.commit().await;
         }
     }
@@ -222,8 +237,9 @@ impl Delivery {
 }
 
 async fn wait_for_change(node: &Node, name: &SinkName, sink: &Arc<SinkV1>) {
+    let mut changes = node.store().subscribe(Topic::Configuration);
     while is_current(node, name, sink) {
-        sleep(POLL_INTERVAL).await;
+        changes.changed().await;
     }
 }
 
