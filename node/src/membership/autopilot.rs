@@ -28,6 +28,9 @@ use self::voters_file::DeclaredVoters;
 use crate::jobs::leader_loop::{Failure, JobError, LeaderJob, Progress, StepResult};
 use crate::node::Node;
 
+/// The time that a new learner gets to acknowledge an entry. Promoting it earlier would fail, and delay the next attempt.
+const FIRST_CONTACT_DELAY: Duration = Duration::from_millis(100);
+
 /// Manages membership whenever this node is the leader.
 #[derive(Default)]
 pub(crate) struct Autopilot {
@@ -122,7 +125,10 @@ fn read_settings(node: &Node) -> AutopilotSettings {
 async fn execute(node: &Node, step: Step) -> Result<(), JobError> {
     let store = node.store();
     match step {
-        Step::AddLearner(id, member) => store.add_learner(id, member).await?,
+        Step::AddLearner(id, member) => {
+            store.add_learner(id, member).await?;
+            tokio::time::sleep(FIRST_CONTACT_DELAY).await;
+        }
         Step::Move(id, member) => store.set_address(id, member).await?,
         Step::Promote(id) => store.promote(id).await?,
         Step::Replace { old, new } => store.replace(old, new).await?,
