@@ -31,7 +31,7 @@ def over_radius(port: int) -> Send:
     return send
 
 
-def over_http(port: int, source: str | None = None) -> Send:
+def over_http(port: int, source: str | None = None, reuse: bool = True) -> Send:
     """Reuses idle connections and opens as many as it needs, as a proxy does."""
     local = (source, 0) if source else None
     idle: list[tuple[asyncio.StreamReader, asyncio.StreamWriter]] = []
@@ -46,7 +46,10 @@ def over_http(port: int, source: str | None = None) -> Send:
         except BaseException:
             writer.close()
             raise
-        idle.append((reader, writer))
+        if reuse and b"connection: close" not in reply:
+            idle.append((reader, writer))
+        else:
+            writer.close()
         return b'"value":true' in body.replace(b" ", b"") if reply.startswith(b"HTTP/1.1 200") else None
 
     async def send(user: str, credential: str) -> bool | None:

@@ -10,12 +10,11 @@ import argparse
 import asyncio
 import gc
 import itertools
-import os
 import re
 import resource
 import tempfile
 from collections.abc import Awaitable, Iterator
-from contextlib import ExitStack, contextmanager, nullcontext
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
@@ -27,7 +26,8 @@ from open_loop import CLIENT_TIMEOUT, Login, Send, capacity, offer, over_http, o
 from plot import plot_overload
 from servers import RELEASE, BenchCluster, cluster
 
-KINDS = ("bare", "ldap", "bcrypt")
+# `bare` reuses connections, and `reconnect` opens one for each login.
+KINDS = ("bare", "reconnect", "ldap", "bcrypt")
 # `secret` with cost 10, from the Python package `bcrypt`.
 BCRYPT = "$2b$10$ZlpO5Gwmmp7sjWN7iNoyge9DJPIeJPer3/St4ZeUr4NV1bFz.tsrK"
 # The share of the capacity that is offered before and after the load.
@@ -67,25 +67,13 @@ def cpu_limit(pid: int, percent: float) -> Iterator[None]:
 
 
 @contextmanager
-def one_core() -> Iterator[None]:
-    """A node that starts within this block gets one request thread, as it would in a small container."""
-    cores = os.sched_getaffinity(0)
-    os.sched_setaffinity(0, {min(cores)})
-    try:
-        yield
-    finally:
-        os.sched_setaffinity(0, cores)
-
-
-@contextmanager
 def site(kind: str, args: argparse.Namespace) -> Iterator[tuple[BenchCluster, Send, Iterator[tuple[str, str]]]]:
     """Yields a node, the way to log in, and fresh credentials."""
     users = [User(number, rounds=60_000 if kind == "ldap" else 0) for number in range(args.users)]
     radius_port, ldap_port = args.port + 20, args.port + 25
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        with one_core() if kind == "bare" else nullcontext():
-            node = stack.enter_context(cluster(args.program, directory, args.port, 1, f"--radius-port={radius_port}"))
+        node = stack.enter_context(cluster(args.program, directory, args.port, 1, f"--radius-port={radius_port}"))
         (directory / "users").write_text("".join(f"{user.login}:{BCRYPT}:{user.number}:1::/:\n" for user in users))
         resolver = ["--type=passwd", f"--file={directory / 'users'}"]
         if kind == "ldap":
@@ -100,16 +88,16 @@ def site(kind: str, args: argparse.Namespace) -> Iterator[tuple[BenchCluster, Se
         node.tessera(
             "radius", "client", "add", "vpn", "--address=127.0.0.1", "--realm=bench", "--secret-file=-", input=PASSWORD
         )
-        if kind != "bare":
+        if kind in ("ldap", "bcrypt"):
             node.tessera("policy", "set", "password", "--scope=authentication", "--action=otppin=password", "--realm=bench")
         elif args.cpu:
             stack.enter_context(cpu_limit(node.pids[0], args.cpu))
-        password = {"bare": "", "ldap": users[0].password, "bcrypt": "secret"}[kind]
+        password = {"ldap": users[0].password, "bcrypt": "secret"}.get(kind, "")
         # A token accepts the next ten OTPs, so a user who loses more logins in a row is rejected. Raise --users then.
         logins = (
             (f"{user.login}@bench", password + hotp(user.seed, counter)) for counter in itertools.count() for user in users
         )
-        yield node, over_radius(radius_port) if kind == "ldap" else over_http(args.port), logins
+        yield node, over_radius(radius_port) if kind == "ldap" else over_http(args.port, reuse=kind != "reconnect"), logins
 
 
 @dataclass
@@ -135,7 +123,7 @@ class Run:
 async def measure(kind: str, args: argparse.Namespace) -> dict[int, list[float]]:
     """Prints a row for each load, and returns its accepted logins per second as shares of the capacity."""
     curves = {}
-    calm, clients = max(args.seconds // 5, 1), 64 if kind == "bare" else 8
+    calm, clients = max(args.seconds // 5, 1), 8 if kind in ("ldap", "bcrypt") else 64
 
     def send_as_bystander(user: str, credential: str) -> Awaitable[bool | None]:
         """Opens a new connection from another address."""

@@ -8,13 +8,20 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use futures::stream::{self, Stream, select_all};
+use socket2::SockRef;
 use tokio::net::{TcpListener, TcpStream};
+
+use crate::accept_pace::Pace;
 
 /// How many connections start in one round of the scheduler. Rounds are long only if the node is short of CPU time, which
 /// is then better spent on the requests that it already has.
 pub(crate) const STARTS_PER_ROUND: usize = 4;
+/// The length of each queue. A longer one would only hold more connections whose clients have given up.
+const BACKLOG: i32 = 1024;
+const PACED_BACKLOG: i32 = 16;
 
 pub(crate) struct AcceptQueues(Vec<TcpListener>);
 
@@ -31,8 +38,26 @@ impl AcceptQueues {
         Self(listeners)
     }
 
-    pub(crate) fn incoming(&self) -> impl Stream<Item = io::Result<(TcpStream, SocketAddr)>> + Unpin {
-        select_all(self.0.iter().map(|listener| stream::poll_fn(|cx| listener.poll_accept(cx).map(Some))))
+    /// Yields each connection with the pace of its queue, to which it reports its replies.
+    pub(crate) fn incoming(
+        &self,
+    ) -> impl Stream<Item = io::Result<(TcpStream, SocketAddr, Arc<Pace>)>> + Unpin {
+        let mut queues = Vec::new();
+        for listener in &self.0 {
+            let next = move |(pace, was_paced): (Arc<Pace>, bool)| async move {
+                let is_paced = pace.turn().await;
+                let backlog = if is_paced { PACED_BACKLOG } else { BACKLOG };
+                if is_paced != was_paced
+                    && let Err(error) = SockRef::from(listener).listen(backlog)
+                {
+                    tracing::warn!(%error, "failed to change the length of an accept queue");
+                }
+                let accepted = listener.accept().await.map(|(stream, peer)| (stream, peer, pace.clone()));
+                Some((accepted, (pace, is_paced)))
+            };
+            queues.push(Box::pin(stream::unfold((Arc::default(), false), next)));
+        }
+        select_all(queues)
     }
 
     /// Stops listening and returns the connections that are still queued. Their clients have completed the handshake, so
@@ -65,8 +90,6 @@ mod platform {
 
     /// There are 32 queues, so one address in 32 shares a flood's queue. Each node hashes differently.
     const QUEUE_BITS: u32 = 5;
-    /// The length of each queue. A longer one would only hold more connections whose clients have given up.
-    const BACKLOG: i32 = 1024;
 
     // Instructions of classic BPF, from `linux/bpf_common.h`.
     const LOAD_BYTE: u16 = 0x30;
@@ -89,7 +112,7 @@ mod platform {
             socket.set_reuse_address(true)?;
             socket.set_reuse_port(true)?;
             socket.bind(&address.into())?;
-            socket.listen(BACKLOG)?;
+            socket.listen(super::BACKLOG)?;
             TcpListener::from_std(socket.into())
         };
         let more = (1..1 << QUEUE_BITS).map(listen).collect::<io::Result<_>>()?;

@@ -10,6 +10,7 @@
     reason = "requests and uploads hold secrets, which must not reach `Debug` output"
 )]
 
+mod accept_pace;
 mod accept_queues;
 mod activity;
 pub mod admin_auth;

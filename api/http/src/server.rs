@@ -10,10 +10,12 @@
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, Either, select};
 use futures::stream::{FuturesUnordered, StreamExt as _};
+use http::StatusCode;
 use http::header::{CONNECTION, HeaderValue};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -27,6 +29,7 @@ use tokio::sync::watch;
 use tokio::task::{JoinSet, yield_now};
 use tokio::time::{sleep, timeout};
 
+use crate::accept_pace::Pace;
 use crate::accept_queues::{AcceptQueues, STARTS_PER_ROUND};
 use crate::activity::{Activity, Phase};
 use crate::client_address::Network;
@@ -91,9 +94,9 @@ async fn run(
     let (gate, state, head_timeout) = (HandshakeGate::new(), serving.clone(), REQUEST_HEADER_TIMEOUT);
     let server = Arc::new(Server { tls, gate, routes, state, closing, head_timeout });
     let mut connections = JoinSet::new();
-    let connection = |stream, peer: SocketAddr, slot| {
+    let connection = |stream, peer: SocketAddr, pace, slot| {
         let is_proxy = proxies.iter().any(|network| network.contains(peer.ip()));
-        serve_in_slot(server.clone(), (stream, canonical_address(peer)), is_proxy, slot)
+        serve_in_slot(server.clone(), (stream, canonical_address(peer), pace), is_proxy, slot)
     };
     let mut stop = std::pin::pin!(async { drop(serving.wait_for(|now| *now == ServerState::Stopped).await) });
     let queues = AcceptQueues::new(listener);
@@ -104,8 +107,8 @@ async fn run(
             Some(accepted) = incoming.next() => accepted,
         };
         match accepted {
-            Ok((stream, peer)) => {
-                drop(connections.spawn(connection(stream, peer, limit.admit(peer.ip()).await)));
+            Ok((stream, peer, pace)) => {
+                drop(connections.spawn(connection(stream, peer, pace, limit.admit(peer.ip()).await)));
             }
             Err(error) => {
                 tracing::warn!(%error, "failed to accept a connection");
@@ -119,7 +122,7 @@ async fn run(
     }
     drop(incoming);
     for (stream, peer) in queues.close() {
-        connections.spawn(connection(stream, peer, limit.admit(peer.ip()).await));
+        connections.spawn(connection(stream, peer, Arc::default(), limit.admit(peer.ip()).await));
     }
     let mut drained = std::pin::pin!(async { while connections.join_next().await.is_some() {} });
     if timeout(LINGER, &mut drained).await.is_ok() {
@@ -149,7 +152,7 @@ pub fn canonical_address(peer: SocketAddr) -> SocketAddr {
 
 async fn serve_in_slot(
     server: Arc<Server>,
-    (mut stream, mut peer): (TcpStream, SocketAddr),
+    (mut stream, mut peer, pace): (TcpStream, SocketAddr, Arc<Pace>),
     is_proxy: bool,
     mut slot: Slot,
 ) -> Option<()> {
@@ -160,17 +163,17 @@ async fn serve_in_slot(
         peer = client.ok()?.map_or(peer, canonical_address);
         slot.reassign(peer.ip());
     }
-    slot.hold(serve_after_gate(&server, stream, peer)).await
+    slot.hold(serve_after_gate(&server, stream, peer, &pace)).await
 }
 
-async fn serve_after_gate(server: &Server, stream: TcpStream, peer: SocketAddr) {
+async fn serve_after_gate(server: &Server, stream: TcpStream, peer: SocketAddr, pace: &Pace) {
     // A client that passed the gate before it had sent its hello could start its handshake at any time.
     if server.tls.is_some() && timeout(HANDSHAKE_TIMEOUT, stream.peek(&mut [0])).await.is_err() {
         return;
     }
     if server.tls.is_none() || server.gate.pass(peer.ip()).await.is_ok() {
         // Boxed, so that a connection needs little memory while it waits.
-        return Box::pin(serve_connection(server, stream, peer)).await;
+        return Box::pin(serve_connection(server, stream, peer, pace)).await;
     }
     handshake_gate::decline(&stream);
     if let Some(shared) = &server.routes.shared {
@@ -178,7 +181,7 @@ async fn serve_after_gate(server: &Server, stream: TcpStream, peer: SocketAddr) 
     }
 }
 
-async fn serve_connection(server: &Server, stream: TcpStream, peer: SocketAddr) {
+async fn serve_connection(server: &Server, stream: TcpStream, peer: SocketAddr, pace: &Pace) {
     // Disable Nagle's algorithm: replies are small and written in one go.
     if stream.set_nodelay(true).is_err() {
         return;
@@ -186,9 +189,10 @@ async fn serve_connection(server: &Server, stream: TcpStream, peer: SocketAddr) 
     let meter = &DelayMeter::default();
     let stream = MeteredStream { stream, meter };
     match &server.tls {
-        None => serve_http(server, stream, meter, peer).await,
+        None => serve_http(server, stream, meter, peer, Some(pace)).await,
         Some(tls) => match timeout(HANDSHAKE_TIMEOUT, tls.acceptor.accept(stream)).await {
-            Ok(Ok(stream)) => serve_http(server, stream, meter, peer).await,
+            // The handshake gate declines cheaply, and tells the PAM module that the node is busy and not dead.
+            Ok(Ok(stream)) => serve_http(server, stream, meter, peer, None).await,
             Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
             Err(_) => tracing::debug!("TLS handshake timed out"),
         },
@@ -215,21 +219,31 @@ impl<F: Future<Output: Send> + Send + Unpin> Drop for InFlight<F> {
     }
 }
 
-async fn serve_http<S>(server: &Server, stream: S, meter: &DelayMeter, peer: SocketAddr)
+async fn serve_http<S>(server: &Server, stream: S, meter: &DelayMeter, peer: SocketAddr, pace: Option<&Pace>)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send,
 {
     let (Server { routes, state, head_timeout, .. }, mut closing) = (server, server.closing.clone());
     let activity = &Activity(Phase::New(Instant::now()).into());
+    let is_new = &AtomicBool::new(true);
     let service = service_fn(|mut request: http::Request<Incoming>| {
-        request.extensions_mut().insert(meter.get());
+        let delay = meter.get();
+        request.extensions_mut().insert(delay);
         activity.set(Phase::InRequest);
         let mut request = InFlight(Some(routes.handle(peer, request.map(axum::body::Body::new))));
         async move {
             let mut reply = request.finish().await.unwrap_or_default();
             activity.set(Phase::Idle(Instant::now()));
             meter.reset();
-            if *state.borrow() != ServerState::Normal {
+            let mut must_queue = false;
+            match pace {
+                Some(pace) if reply.status() == StatusCode::SERVICE_UNAVAILABLE => {
+                    must_queue = pace.refused(delay)
+                }
+                Some(pace) if is_new.swap(false, Ordering::Relaxed) => pace.served(),
+                Some(_) | None => {}
+            }
+            if must_queue || *state.borrow() != ServerState::Normal {
                 reply.headers_mut().insert(CONNECTION, CONNECTION_CLOSE);
             }
             Ok::<_, Infallible>(reply)
@@ -271,8 +285,6 @@ where
 
 #[cfg(test)]
 mod tests {
-    use std::sync::atomic::{AtomicBool, Ordering};
-
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, duplex};
     use tokio::task::JoinHandle;
 
@@ -289,7 +301,7 @@ mod tests {
             let (gate, routes) = (HandshakeGate::new(), routes.into());
             let server =
                 Server { tls: None, gate, routes, state: server_state, closing, head_timeout: LIMIT };
-            serve_http(&server, stream, &DelayMeter::default(), ([127, 0, 0, 1], 1).into()).await;
+            serve_http(&server, stream, &DelayMeter::default(), ([127, 0, 0, 1], 1).into(), None).await;
         });
         (client, server)
     }
