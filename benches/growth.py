@@ -196,7 +196,7 @@ def main() -> None:
     parser.add_argument("--port", type=int, default=28940, help="first port of a range of 21")
     args = parser.parse_args()
     args.program = args.program.absolute()
-    costs = {size: costs_at(size, args) for size in set(args.users)}
+    costs = {size: costs_at(size, args) for size in sorted(set(args.users))}
     small, large = (costs[size] for size in args.users)
     growth = {name: ratio(large[name], small[name]) for name in large}
     print(f"| CPU seconds | {args.users[0]:,} users | {args.users[1]:,} users | ratio |\n|---|---|---|---|")
