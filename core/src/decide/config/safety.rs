@@ -92,8 +92,9 @@ pub(super) fn check_second_roles(before: &Configuration, after: &Configuration) 
             (None, _) => None,
         };
         for key in id.into_iter().chain([holder.condition()]) {
-            if let Some(other) = seen.insert((holder.resolver(), key), one)
-                && !(stored.contains_key(one) && stored.contains_key(other))
+            let is_new = stored.get(one) != Some(&account);
+            if let Some((other, is_other_new)) = seen.insert((holder.resolver(), key), (one, is_new))
+                && (is_new || is_other_new)
             {
                 let (first, second) = (other.role.name(), one.role.name());
                 return Err(Refusal::Conflict(text!(

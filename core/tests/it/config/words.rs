@@ -2,7 +2,9 @@
 
 use tessera_core::decide::admins::api_key::{DeclareApiKey, VerifiedApiKey};
 use tessera_core::decide::admins::local_accounts::AddAdmin;
-use tessera_core::decide::admins::roles::{ListRoles, RoleHolder, RoleParams, SetRole, unbound_roles};
+use tessera_core::decide::admins::roles::{
+    ListRoles, RemoveRole, RoleHolder, RoleParams, SetRole, unbound_roles,
+};
 use tessera_core::decide::config::ExportConfig;
 use tessera_core::decide::system::applications::{AddApplicationKey, RevokeApplicationKey};
 use tessera_core::decide::system::policy::ImportPolicy;
@@ -413,10 +415,30 @@ fn an_export_gives_a_namesake_on_a_new_cluster_nothing() {
     let before = short(&mut taken);
     let (username, resolver) = (Some("audra".to_owned()), Some("staff".to_owned()));
     let holder = RoleHolder { username, resolver, ..RoleHolder::default() };
-    taken.run(&SetRole { holder, role: RoleParams { name: Some("auditor".into()), realms: None } }).unwrap();
+    let set_role =
+        SetRole { holder: holder.clone(), role: RoleParams { name: Some("auditor".into()), realms: None } };
+    taken.run(&set_role).unwrap();
     assert_rejected(&mut taken, request(&before), "not found");
     roll_back(&mut taken, RollbackTarget::Undo(2)).unwrap();
     assert_eq!(short(&mut taken), before);
+    // A rollback passes through changes of the account alone.
+    roll_back(&mut taken, RollbackTarget::Undo(3)).unwrap();
+    assert!(taken.run(&RemoveRole { holder }).unwrap());
+    roll_back(&mut taken, RollbackTarget::Version(3)).unwrap();
+    assert_eq!(short(&mut taken), before);
+
+    // A renamed user's role does not come back beside itself, and one removal takes all of it.
+    let (full, mut renamed) = (export(&mut old), site_with(&[("audra", "namesake"), ("audrey", ID)]));
+    apply(&mut renamed, &with_secrets(&short(&mut old))).unwrap();
+    renamed.run(&set_role).unwrap();
+    let mut twice = request(&json!({ "policies": full["policies"] }));
+    assert_rejected(&mut renamed, twice.clone(), "both the roles");
+    twice.options.enforce = true;
+    renamed.run(&twice).unwrap();
+    let (username, resolver) = (Some("audrey".to_owned()), Some("staff".to_owned()));
+    let holder = RoleHolder { username, resolver, ..RoleHolder::default() };
+    assert!(renamed.run(&RemoveRole { holder }).unwrap());
+    assert_eq!(roles(&mut renamed), ["admin owner", "helpdesk helpdesk"]);
 
     // A policy file has no IDs.
     let policies = Configuration::load(&old).policies;

@@ -60,6 +60,13 @@ pub(crate) fn declare(cx: &mut Context<'_>, role: &Assignment, account: BoundAcc
     if account_of(cx, role).as_ref() != Some(&account) {
         require_all_rights(cx, "assign roles")?;
         set(cx, role, Some(account));
+        // The account is a field of each of the role's policies, and the history sees only what is written.
+        for policy in cx.view.configuration().policies.for_holder(&role.holder) {
+            let key = key::Policy(policy.name.clone());
+            if let Some(record) = cx.view.get(&key).filter(|_| policy.role.as_ref() == Some(role)) {
+                cx.view.put(key, record);
+            }
+        }
     }
     Ok(())
 }

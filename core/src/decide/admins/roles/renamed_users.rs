@@ -62,7 +62,14 @@ pub(super) fn names_of(cx: &mut Context<'_>, holder: &Holder) -> Result<BTreeSet
         || policies.for_holder(holder).next().is_some()
         || bound_roles(policies, holder.resolver()).is_empty()
     {
-        return Ok([holder.clone()].into());
+        let bound = bound_roles(policies, holder.resolver());
+        let is_same = |id: &UserId| {
+            id.class().is_unique
+                && !id.class().is_name
+                && bound.iter().any(|(role, own)| role.holder == *holder && *own == id)
+        };
+        let others = bound.iter().filter(|(_, id)| is_same(id)).map(|(role, _)| role.holder.clone());
+        return Ok(others.chain([holder.clone()]).collect());
     }
     let Ok(resolver) = find_resolver(&configuration, holder.resolver()) else { return Ok(BTreeSet::new()) };
     let user = user_by_login(cx, &resolver, holder.name())?.answered_by(holder.resolver())?;
