@@ -63,6 +63,8 @@ pub use self::verify::{ChainError, VerifyResult};
 /// Cumulative hash of all rows up to and including a given row.
 pub type ChainHash = [u8; 32];
 
+/// Minimum number of rows (about 100 MB) to keep when disk space is low. Pruning further would free little space.
+pub const RETAINED_ROWS_MIN: u64 = 1_000_000;
 const QUEUE_CAPACITY: usize = 256;
 /// Number of rows per read.
 const BATCH_ROWS: usize = 1000;

@@ -16,7 +16,7 @@ use tessera_core::record::key;
 use tessera_core::settings::AuditRetention;
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
-use tessera_raft::audit_log::RowReader;
+use tessera_raft::audit_log::{RETAINED_ROWS_MIN, RowReader};
 use tessera_raft::cluster::{AuditLogError, AuditLogHead, ChainError, DiskSpace};
 
 use crate::jobs::leader_loop::{Failure, LeaderJob, Progress, StepResult};
@@ -28,8 +28,6 @@ const AGE_TRIM_INTERVAL_MS: u64 = 3_600_000;
 /// Maximum number of rows to remove per transaction.
 const TRIM_BATCH_ROWS: usize = 1_000_000;
 const DAY_MS: u64 = 86_400_000;
-/// Minimum number of rows (about 100 MB) to keep when disk space is low. Pruning further would free little space.
-const RETAINED_ROWS_MIN: u64 = 1_000_000;
 /// Number of rows to read per batch.
 const READ_BATCH_ROWS: usize = 1000;
 

@@ -12,9 +12,9 @@ use std::time::{Duration, Instant};
 
 use super::old_database::OldDatabase;
 use super::segments::{Segments, segment_of};
-use super::{AuditLogError, ChainedRow, files};
+use super::{AuditLogError, ChainedRow, RETAINED_ROWS_MIN, files};
 use crate::diagnostics::format_with_source;
-use crate::storage::disk::io_error;
+use crate::storage::disk::{DiskSpace, io_error};
 use crate::storage::wal::sync_dir;
 
 /// sled's data file, without which its other files mean nothing.
@@ -46,57 +46,69 @@ pub(super) struct Mirror {
     dir: PathBuf,
     /// `None` after a failure. sled never forgets an error, so it has to be opened again.
     database: Option<OldDatabase>,
+    /// Making it anew takes minutes, which would hold up logins. So it waits for the next start.
+    is_corrupt: bool,
 }
 
 impl Mirror {
     /// Converts the old database in `dir`, if there is one.
     pub(super) fn convert(dir: &Path, segments: &Segments) -> Result<Option<Self>, AuditLogError> {
-        let mut mirror = Self { dir: dir.to_owned(), database: None };
+        let mut mirror = Self { dir: dir.to_owned(), database: None, is_corrupt: false };
         if !dir.join(DATA_FILE).try_exists().map_err(io_error("read", dir))? {
             return mirror.delete().map(|()| None);
         }
-        match OldDatabase::open(dir).and_then(|database| import(dir, &database, segments).map(|()| database))
-        {
-            Ok(database) => mirror.database = Some(database),
-            Err(error) if error.is_corruption() => mirror.move_aside(&error)?,
+        let is_first = segments.bytes() == 0;
+        let imported =
+            OldDatabase::open(dir).and_then(|database| import(dir, &database, segments).map(|()| database));
+        let database = match imported {
+            Ok(database) => database,
+            Err(error) if error.is_corruption() => {
+                mirror.move_aside(&error)?;
+                OldDatabase::open(dir)?
+            }
+            // 0.4.0 would never free the space.
+            Err(error) if is_first => {
+                return files::remove(&dir.join("segments")).map_err(Into::into).and(Err(error));
+            }
             Err(error) => return Err(error),
+        };
+        match export(dir, &database, segments) {
+            // The segments have every row, so only going back needs the peers.
+            Err(AuditLogError::DiskFull) => {
+                drop(database);
+                return mirror.delete().map(|()| None);
+            }
+            exported => exported?,
         }
-        mirror.write(segments, |database| export(database, segments))?;
-        Ok(Some(mirror))
+        Ok(Some(Self { database: Some(database), ..mirror }))
     }
 
-    /// Runs `action` on the database. One that turns out to be corrupt is made anew from the segments.
-    pub(super) fn write<T>(
+    /// Runs `action` on the database, unless that is corrupt.
+    pub(super) fn write<T: Default>(
         &mut self,
-        segments: &Segments,
         action: impl Fn(&OldDatabase) -> Result<T, AuditLogError>,
     ) -> Result<T, AuditLogError> {
-        files::check_space(&self.dir, 0)?;
-        match self.try_write(segments, &action) {
-            Err(error) if error.is_corruption() => {
-                self.move_aside(&error)?;
-                self.try_write(segments, &action)
-            }
-            done => done,
+        if self.is_corrupt {
+            return Ok(T::default());
         }
-    }
-
-    fn try_write<T>(
-        &mut self,
-        segments: &Segments,
-        action: &impl Fn(&OldDatabase) -> Result<T, AuditLogError>,
-    ) -> Result<T, AuditLogError> {
-        let database = match self.database.take() {
-            Some(database) => database,
-            None => {
-                let database = OldDatabase::open(&self.dir)?;
-                export(&database, segments)?;
-                database
+        files::check_space(&self.dir, 0)?;
+        let database = self.database.take().map_or_else(|| OldDatabase::open(&self.dir), Ok);
+        let written = database.and_then(|database| {
+            let value = action(&database).inspect_err(|_| database.0.evict_cached_pages())?;
+            self.database = Some(database);
+            Ok(value)
+        });
+        match written {
+            Err(error) if error.is_corruption() => {
+                self.is_corrupt = true;
+                tracing::error!(
+                    error = %format_with_source(&error),
+                    "the previous release's copy of the audit log is corrupt; restart this node before it goes back"
+                );
+                Ok(T::default())
             }
-        };
-        let value = action(&database).inspect_err(|_| database.0.evict_cached_pages())?;
-        self.database = Some(database);
-        Ok(value)
+            written => written,
+        }
     }
 
     /// Closes the database, and returns the names of its files with the data file first.
@@ -164,7 +176,7 @@ fn import(dir: &Path, database: &OldDatabase, segments: &Segments) -> Result<(),
                 tracing::info!(rows_left = last.saturating_sub(next), "converting the audit log to segments");
                 reported_at = Some(Instant::now());
             }
-            files::check_space(dir, SPARE_BYTES)?;
+            check_room(dir, last.saturating_sub(anchor))?;
             store(segments, &std::mem::take(&mut rows))?;
         }
     }
@@ -173,6 +185,16 @@ fn import(dir: &Path, database: &OldDatabase, segments: &Segments) -> Result<(),
         tracing::info!("converted the audit log to segments");
     }
     outcome
+}
+
+/// Fails if a second copy of a log with this many rows must not grow any further.
+fn check_room(dir: &Path, rows: u64) -> Result<(), AuditLogError> {
+    // A leader whose disk is low would remove the oldest rows on all nodes.
+    if rows > RETAINED_ROWS_MIN && DiskSpace::for_path(dir).is_ok_and(|space| space.is_low()) {
+        tracing::error!("a second copy of the audit log must leave a tenth of the disk free");
+        return Err(AuditLogError::DiskFull);
+    }
+    files::check_space(dir, SPARE_BYTES)
 }
 
 fn store(segments: &Segments, rows: &[ChainedRow]) -> Result<(), AuditLogError> {
@@ -185,7 +207,7 @@ fn store(segments: &Segments, rows: &[ChainedRow]) -> Result<(), AuditLogError> 
 }
 
 /// Copies the rows after the database's last one. There are any only if it has lost rows or is new.
-fn export(database: &OldDatabase, segments: &Segments) -> Result<(), AuditLogError> {
+fn export(dir: &Path, database: &OldDatabase, segments: &Segments) -> Result<(), AuditLogError> {
     let (anchor, last) = (segments.anchor(), segments.last_row());
     database.trim(anchor)?;
     let copied = database.end_of_block_before(u64::MAX)?.max(anchor.number);
@@ -197,6 +219,7 @@ fn export(database: &OldDatabase, segments: &Segments) -> Result<(), AuditLogErr
         "copying audit log rows to the database that the previous release reads"
     );
     for segment in segment_of(copied + 1)..=segment_of(last) {
+        check_room(dir, last - anchor.number)?;
         let (mut rows, _) = segments.readable_rows(segment)?;
         rows.retain(|row| row.number > copied);
         database.insert(&rows)?;

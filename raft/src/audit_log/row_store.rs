@@ -142,7 +142,7 @@ impl RowStore {
         files::check_space(&self.dir, 0)?;
         // The mirror goes first, because log replay would not add a row to it that the segments have.
         if let Some(mirror) = &mut self.mirror {
-            mirror.write(segments, |database| database.insert(&rows))?;
+            mirror.write(|database| database.insert(&rows))?;
         }
         segments.append(&rows)?;
         counters.unsynced.lock().remove(&rows);
@@ -179,7 +179,7 @@ impl RowStore {
             return self.rewrite(segment).map(|()| true);
         }
         let Some(mirror) = &mut self.mirror else { return Ok(false) };
-        mirror.write(segments, |database| database.trim(segments.anchor()))
+        mirror.write(|database| database.trim(segments.anchor()))
     }
 
     /// Drops the unreadable blocks from the segment with row `number`, so that the repair task fetches their rows.
