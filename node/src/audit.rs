@@ -95,6 +95,8 @@ pub struct AuditLogReader {
     reader: RowReader,
     head: AuditLogHead,
     key: Option<PublicKey>,
+    /// Whether the caller relies on seeing every row up to `head`.
+    is_complete: bool,
 }
 
 impl Node {
@@ -106,14 +108,14 @@ impl Node {
         if reader.status().contiguous_up_to < head.number {
             return Err(SearchError::Incomplete);
         }
-        Ok(AuditLogReader { node: self.clone(), reader, head, key: self.audit_key() })
+        Ok(AuditLogReader { node: self.clone(), reader, head, key: self.audit_key(), is_complete: true })
     }
 
     /// Returns a reader for the locally stored rows. Works without a quorum.
     #[must_use]
     pub fn local_audit_log(&self) -> AuditLogReader {
         let (head, reader) = (self.store().view().audit_head(), self.store().audit_log());
-        AuditLogReader { node: self.clone(), reader, head, key: self.audit_key() }
+        AuditLogReader { node: self.clone(), reader, head, key: self.audit_key(), is_complete: false }
     }
 
     /// Returns the time of the last backup, or `None` if the local audit log has none or cannot be searched.
@@ -156,7 +158,12 @@ impl AuditLogReader {
             let _permit = permit;
             work(&audit_log)
         });
-        Ok(read.await.map_err(|_| RunError::Unavailable)??)
+        let value = read.await.map_err(|_| RunError::Unavailable)??;
+        // A damaged block may have been dropped since this reader was made.
+        if self.is_complete && self.reader.status().contiguous_up_to < self.head.number {
+            return Err(SearchError::Incomplete);
+        }
+        Ok(value)
     }
 
     /// Returns the numbers of the matching rows.
