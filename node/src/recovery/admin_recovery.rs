@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use tessera_core::decide::admins::recovery::{RecoverAdmin, RecoveredAdmin};
 use tessera_core::secret::{Keyring, Purpose, SealError, Sealed};
 use tessera_raft::concurrency::blocking::run_blocking;
+use tessera_raft::concurrency::ticks::{TICK, next_tick};
 use tokio::task::spawn_blocking;
 use zeroize::Zeroizing;
 
@@ -25,7 +26,7 @@ const REQUEST: &str = "admin-request";
 const REPLY: &str = "admin-reply";
 const SEAL_CONTEXT: &str = "admin recovery";
 const BYTES_MAX: u64 = 1024 * 1024;
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
+const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The node ignores older requests, so that an interrupted command does not take effect at a later start.
 const PICKUP_TIMEOUT: Duration = Duration::from_secs(15);
 const REPLY_TIMEOUT: Duration = Duration::from_secs(120);
@@ -82,7 +83,7 @@ pub fn send(config: &NodeConfig, request: &RecoverAdmin) -> Result<RecoveredAdmi
         if started.elapsed() > REPLY_TIMEOUT {
             return Err(RecoveryError::NoReply);
         }
-        std::thread::sleep(POLL_INTERVAL / 5);
+        std::thread::sleep(REPLY_POLL_INTERVAL);
     }
     match serde_json::from_slice(&take(&reply_path)?).map_err(|_| RecoveryError::NoReply)? {
         Reply::Recovered(recovered) => Ok(recovered),
@@ -134,7 +135,7 @@ fn pending_request(directory: &Path) -> Option<PathBuf> {
 
 pub(crate) async fn serve(node: Node) {
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        next_tick(TICK).await;
         let directory = node.config().node.data_dir.clone();
         let found = spawn_blocking(move || pending_request(&directory).map(|path| (take(&path), path))).await;
         let Ok(Some((content, path))) = found else { continue };
