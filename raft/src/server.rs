@@ -228,7 +228,7 @@ impl proto::raft_server::Raft for Arc<Service> {
         request: Request<Streaming<proto::AppendRequest>>,
     ) -> RpcResult<Self::ReplicateStream> {
         let (sender, requests) = self.authenticate(request)?;
-        Ok(Response::new(Box::pin(replicate::reply_stream(self.clone(), sender, requests))))
+        Ok(Response::new(Box::pin(self.clone().handle_append_stream(sender, requests))))
     }
 
     type HeartbeatStream = Replies<proto::HeartbeatReply>;

@@ -29,18 +29,21 @@ const QUEUE_CAPACITY: usize = 4 * MAX_IN_FLIGHT_REQUESTS;
 /// How long forwarded requests wait for an acknowledgement. They do not wait at all for a disk that is slower.
 const HOLD_MAX: Duration = Duration::from_millis(2);
 
-/// An invalid request ends the stream with the reason.
-pub(super) fn reply_stream(
-    service: Arc<Service>,
-    leader: NodeId,
-    requests: Streaming<proto::AppendRequest>,
-) -> impl Stream<Item = Result<proto::AppendReply, Status>> {
-    let follower = Follower { service, leader, requests, latest_session: None, session: None, outbox: None };
-    try_unfold(follower, async |mut follower| {
-        let Some(reply) = follower.next_reply().await? else { return Ok(None) };
-        let forwarded = follower.outbox.as_ref().map(Outbox::take).unwrap_or_default();
-        Ok(Some((proto::AppendReply { forwarded, ..reply }, follower)))
-    })
+impl Service {
+    /// An invalid request ends the stream with the reason.
+    pub(super) fn handle_append_stream(
+        self: Arc<Self>,
+        leader: NodeId,
+        requests: Streaming<proto::AppendRequest>,
+    ) -> impl Stream<Item = Result<proto::AppendReply, Status>> {
+        let follower =
+            Follower { service: self, leader, requests, latest_session: None, session: None, outbox: None };
+        try_unfold(follower, async |mut follower| {
+            let Some(reply) = follower.next_reply().await? else { return Ok(None) };
+            let forwarded = follower.outbox.as_ref().map(Outbox::take).unwrap_or_default();
+            Ok(Some((proto::AppendReply { forwarded, ..reply }, follower)))
+        })
+    }
 }
 
 /// Passes requests to Raft as they arrive, so that one sync covers all that arrived during the previous one.
