@@ -84,15 +84,19 @@ async fn rewritten_chain_does_not_match_replicated_head() {
 
 #[tokio::test]
 async fn old_database_is_deleted_when_the_format_level_rises() {
-    let mut nodes = cluster_with_rows(5).await;
+    let mut nodes = TestCluster::bootstrap_at_level(3, 7, |_| {}).await;
+    commit_each(&nodes.get(1), "t", 1..=5).await;
+    nodes.converged_state().await;
+    for store in nodes.all() {
+        store.wait_for_audit_log().await.unwrap();
+    }
     let victim = nodes.any_follower().await;
     tamper(&mut nodes, victim, |_| {}).await;
     let (store, database) = (nodes.start(victim).await, nodes.data_dir(victim).join("history/db"));
-    let level =
-        |level| Txn { writes: vec![(Key::FormatLevel, Some(Record::FormatLevel(level)))], ..Txn::default() };
-    commit_with_retry(&store, &level(7)).await;
+    commit_with_retry(&store, &set("t", 6)).await;
     assert!(database.exists());
-    commit_with_retry(&store, &level(8)).await;
+    let writes = vec![(Key::FormatLevel, Some(Record::FormatLevel(8)))];
+    commit_with_retry(&store, &Txn { writes, ..Txn::default() }).await;
     wait_until("the database is deleted", || !database.exists()).await;
     assert_eq!(chain_error(&store).await, None);
 }
