@@ -238,7 +238,7 @@ where
             let mut must_queue = false;
             match pace {
                 Some(pace) if reply.status() == StatusCode::SERVICE_UNAVAILABLE => {
-                    must_queue = pace.refused(delay)
+                    must_queue = pace.refused(delay);
                 }
                 Some(pace) if is_new.swap(false, Ordering::Relaxed) => pace.served(),
                 Some(_) | None => {}

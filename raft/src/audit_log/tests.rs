@@ -294,7 +294,7 @@ fn verification_reports_first_bad_row() {
                 (rows[69], rows[70]) = (
                     ChainedRow { number: 70, ..rows[70].clone() },
                     ChainedRow { number: 71, ..rows[69].clone() },
-                )
+                );
             },
             ChainError::Modified(70),
         ),

@@ -220,7 +220,6 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
         local_read_indexes,
         forwarder,
     });
-    context.peers.set_local_node(Arc::<NodeContext>::downgrade(&context));
     start_tasks(&context);
     spawn_critical(&context.raft, server::serve(context.clone(), listener));
     Ok(context)
@@ -229,6 +228,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
 /// Starts the election, audit log repair and maintenance tasks.
 fn start_tasks(context: &Arc<NodeContext>) {
     let NodeContext { raft, peers, health, config, .. } = &**context;
+    peers.set_local_node(Arc::<NodeContext>::downgrade(context));
     let driver = Arc::new(ElectionDriver {
         raft: raft.clone(),
         peers: peers.clone(),
