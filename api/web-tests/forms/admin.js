@@ -324,7 +324,7 @@ export function adminForms(cluster, fixtures) {
       at: () => "cluster?ask=backup", fields: () => ({ passphrase: NEW_PASSWORD, again: NEW_PASSWORD }), invalid: { again: "something else" }, downloads: true,
     }),
     "withdraw a node's invitation": onCluster("joining.rs", "Cancel join", {
-      given: (id) => call("/cluster/token", { host: `${id}.example.com` }), says: /remov/, again: /./,
+      given: () => call("/cluster/token", {}), says: /remov/, again: /./,
     }),
     "rotate the cluster key": onCluster("keys.rs", /^Activate key/, {
       async given() {
