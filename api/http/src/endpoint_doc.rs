@@ -33,6 +33,8 @@ pub struct Doc {
     pub params: &'static [&'static [Param]],
     /// The description of free-form parameters, if the endpoint accepts them.
     pub extra_params: Option<&'static str>,
+    /// Whether a parameter that would be dropped is refused. LinOTP's clients send many that are unknown.
+    pub is_strict: bool,
     /// The possible reply formats, for status 200 and for the codes in `statuses`. Generated clients take the first
     /// one that fits, so a type must come before another that has a subset of its fields.
     pub replies: &'static [Content],
@@ -76,6 +78,7 @@ impl Doc {
             linotp_differences: "",
             params: &[],
             extra_params: None,
+            is_strict: false,
             replies,
             statuses: &[],
             idempotent: false,
@@ -93,6 +96,12 @@ impl Doc {
     #[must_use]
     pub const fn extra_params(self, description: &'static str) -> Self {
         Self { extra_params: Some(description), ..self }
+    }
+
+    /// Refuses parameters that would be dropped, as every administrative endpoint that Tessera adds must.
+    #[must_use]
+    pub const fn strict(self) -> Self {
+        Self { is_strict: true, ..self }
     }
 
     #[must_use]

@@ -369,7 +369,8 @@ mod tests {
 
     #[test]
     fn json_loses_no_restriction() {
-        let known = &tessera_proto::SetApplication::description().params;
+        let params = vec![tessera_proto::SetApplication::description().params.as_slice()];
+        let known = &Doc::new("", &[]).with_params(params.leak());
         for (groups, is_taken) in [("[]", true), (r#"["a"]"#, true), ("null", false), (r#"[" "]"#, false)] {
             let body = format!(r#"{{"name": "a", "realm": null, "groups": {groups}}}"#);
             let params = decode(None, BodyKind::Json, body.as_bytes()).unwrap();

@@ -237,6 +237,9 @@ async fn prepare(call: &mut Call, endpoint: &Endpoint) -> Result<Vec<String>, Fa
         return Err(Failure::Unaudited(invalid_param("request", "not valid UTF-8")));
     }
     call.params.set_endpoint_doc(endpoint.doc);
+    if endpoint.doc.is_strict {
+        call.params.refuse_dropped(endpoint.doc)?;
+    }
     Ok(if call.access.is_administrative() { call.params.spelling_warnings(endpoint.doc) } else { Vec::new() })
 }
 

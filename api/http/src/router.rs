@@ -99,11 +99,9 @@ impl RouteTable {
     where
         F: Future<Output = Result<Reply, Failure>> + Send + 'static,
     {
-        let handler: Handler = Box::new(move |mut call| {
-            match call.params.refuse_dropped(&O::description().params).and_then(|()| call.params.parse()) {
-                Ok(operation) => Box::pin(handler(call, operation)),
-                Err(refusal) => Box::pin(std::future::ready(Err(refusal.into()))),
-            }
+        let handler: Handler = Box::new(move |mut call| match call.params.parse() {
+            Ok(operation) => Box::pin(handler(call, operation)),
+            Err(refusal) => Box::pin(std::future::ready(Err(refusal.into()))),
         });
         self.add_route(RouteSpec::of_operation(route, access, O::description(), replies), handler, false)
     }
@@ -210,7 +208,8 @@ impl RouteSpec {
         };
         // A node builds its route table once.
         let params = vec![description.params.as_slice()].leak();
-        let doc = Doc::new(description.summary, replies).notes(description.notes).with_params(params);
+        let doc =
+            Doc::new(description.summary, replies).notes(description.notes).with_params(params).strict();
         Self {
             path: route.path,
             methods,

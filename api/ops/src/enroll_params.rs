@@ -24,10 +24,31 @@ pub fn detail_pairs(enrolled: &EnrolledToken) -> Vec<(String, String)> {
     iter::once(("serial".to_owned(), enrolled.serial.to_string())).chain(detail).collect()
 }
 
+/// Reads the parameters that an invitation takes too.
+pub fn read_common(call: &mut Call) -> Result<Init, Refusal> {
+    let (user, pin) = (call.user(), call.params.take_secret("pin"));
+    let params = &call.params;
+    Ok(Init {
+        token_type: params.get_owned("type"),
+        prefix: params.get_owned("prefix"),
+        otplen: params.number("otplen")?,
+        hashlib: params.get_owned("hashlib"),
+        pin,
+        encrypt_pin: params.is_set("encryptpin"),
+        user,
+        description: params.text("description").map(str::to_owned),
+        scope: params.get_owned("scope"),
+        rollout: params.has("rollout"),
+        time_step: params.number("timeStep")?,
+        time_window: params.number("timeWindow")?,
+        time_shift: params.number("timeShift")?,
+        ..Init::default()
+    })
+}
+
 pub fn read(call: &mut Call) -> Result<Init, Refusal> {
-    let user = call.user();
+    let common = read_common(call)?;
     let supplied_seed = call.params.take_secret("otpkey").filter(|seed| !seed.expose().is_empty());
-    let pin = call.params.take_secret("pin");
     let device_pin = call.params.take_secret("otppin").or_else(|| call.params.take_secret("ocrapin"));
     let card_pins = CardPins {
         user: call.params.take_secret("userpin"),
@@ -36,25 +57,10 @@ pub fn read(call: &mut Call) -> Result<Init, Refusal> {
     let activation_code = call.params.take_secret("activationcode").filter(|code| !code.expose().is_empty());
     let params = &call.params;
     Ok(Init {
-        token_type: params.get_owned("type"),
         serial: params.get_owned("serial"),
-        prefix: params.get_owned("prefix"),
         seed: SeedSource { provided: supplied_seed, generate: parse_genkey(params)? },
-        otplen: params.number("otplen")?,
-        hashlib: params.get_owned("hashlib"),
-        pin,
-        encrypt_pin: params.is_set("encryptpin"),
-        user,
-        description: params.text("description").map(str::to_owned),
         enable: params.flag("enable")?,
-        scope: params.get_owned("scope"),
         verify: params.flag("verify")?,
-        rollout: params.has("rollout"),
-        time_step: params.number("timeStep")?,
-        time_window: params.number("timeWindow")?,
-        time_shift: params.number("timeShift")?,
-        counter: None,
-        reset_counter: false,
         single_use: params.has("onetime"),
         device_pin,
         card_pins,
@@ -80,6 +86,7 @@ pub fn read(call: &mut Call) -> Result<Init, Refusal> {
         phase: params.get_owned("phase"),
         app_id: params.get_owned("appid"),
         attestation: params.get_owned("attestationResponse"),
+        ..common
     })
 }
 

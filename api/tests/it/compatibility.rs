@@ -108,3 +108,30 @@ async fn every_linotp_endpoint_is_served_or_listed_as_unsupported() {
     }
     assert_eq!(served, expected, "served endpoints differ from docs/reference/compatibility.md");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn our_own_endpoints_refuse_an_unknown_parameter() {
+    /// These belong to another product's protocol, or take the free-form definition of a resolver.
+    const LENIENT: [&str; 4] =
+        ["/validate/initialize", "/system/getPolicy/{file}", "/system/testResolverDraft", "/migration/users"];
+    let server = Server::with_all_endpoints().await;
+    let admin = server.admin().await;
+    let document = server.get("/openapi.json").await.json();
+    let is_ours = |path: &str| {
+        EXTENSIONS.contains(&path)
+            || ["/admins/", "/cluster/", "/migration/"].iter().any(|prefix| path.starts_with(prefix))
+    };
+    let paths = document["paths"].as_object().unwrap();
+    for (path, methods) in paths.iter().filter(|(path, _)| is_ours(path) && !LENIENT.contains(&path.as_str()))
+    {
+        let reply = match methods.get("post") {
+            Some(_) => admin.post(path, "sned=false").await,
+            None => admin.get(&format!("{path}?sned=false")).await,
+        };
+        assert!(reply.error().1.contains("sned"), "{path}: {}", reply.text());
+    }
+    for (name, more) in [("email_address", "a@example.com"), ("serial", "A1"), ("send", "1&send=0")] {
+        let (_, message, _) = admin.post("/admin/invite", &format!("user=alice&{name}={more}")).await.error();
+        assert!(message.contains(name), "{message}");
+    }
+}

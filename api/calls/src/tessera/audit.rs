@@ -64,7 +64,8 @@ pub(crate) const LOGIN_STATS: Doc =
             "hours",
             Number,
             "number of hours, including the current one: 1 to 744, default 24",
-        )]]);
+        )]])
+        .strict();
 
 pub(crate) async fn login_stats(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;

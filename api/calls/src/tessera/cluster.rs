@@ -184,7 +184,8 @@ pub(crate) const BACKUP: Doc =
         .notes(
             "`tessera backup create` encrypts this stream into a file. The stream is incomplete without its \
      last part. A node serves one backup at a time.",
-        );
+        )
+        .strict();
 
 /// Streams the full state. The archive itself is not encrypted, except in transit, but the secrets in it stay encrypted
 /// with the cluster key.

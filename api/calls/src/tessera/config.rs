@@ -74,7 +74,8 @@ pub(crate) const PREVIEW_IMPACT: Doc = Doc::new(
     optional("resolvers", Text, "as for `setRealm`"),
     STRICT,
 ]])
-.listing();
+.listing()
+.strict();
 
 pub(crate) async fn preview_impact(call: Call) -> Result<Reply, Failure> {
     let text = |name: &str| call.params.text(name).map(str::to_owned);
@@ -123,7 +124,8 @@ pub(crate) const PREVIEW_LOST_RIGHTS: Doc = Doc::new(
     optional("active", Text, "as for `setPolicy`"),
     optional("import", Text, "contents of a policy file to import"),
     optional("delete", Text, "comma-separated names of policies to delete"),
-]]);
+]])
+.strict();
 
 pub(crate) async fn preview_lost_rights(call: Call) -> Result<Reply, Failure> {
     let text = |name: &str| call.params.get_owned(name);

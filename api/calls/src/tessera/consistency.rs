@@ -36,7 +36,7 @@ struct StateDigests {
 }
 
 pub(crate) const STATES: Doc =
-    Doc::new("Shows the digests of this node's state.", &[value::<StateDigests>()]);
+    Doc::new("Shows the digests of this node's state.", &[value::<StateDigests>()]).strict();
 
 /// Returns the digests of this node's state at its latest checkpoints. Works without quorum.
 pub(crate) async fn get_state_digests(call: Call) -> Result<Reply, Failure> {
@@ -99,7 +99,8 @@ pub(crate) const CHECK_AUDIT_LOG: Doc = Doc::new(
 .notes(
     "Checks the hash chain and the signatures of up to 20,000 rows. `fault` is null if they are \
              intact.",
-);
+)
+.strict();
 
 /// Recomputes a batch of this node's audit log hash chain, starting at row `from`. With `row`, returns that row's hash
 /// instead. Works without quorum.
@@ -138,7 +139,7 @@ pub(crate) async fn check_audit_log(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(proto::AuditVerification { check, gaps, fault_is_gap: gap.is_some() }))
 }
 
-pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit log.", &[value::<bool>()]);
+pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit log.", &[value::<bool>()]).strict();
 
 /// Signs the audit log immediately, instead of waiting up to a minute for the leader to sign it. Returns once this node
 /// has the signature.

@@ -2,7 +2,7 @@
 //! that are unknown.
 
 use tessera_core::decision::Refusal;
-use tessera_proto::{Param, ParamType};
+use tessera_proto::ParamType;
 
 use super::{Params, invalid_param};
 use crate::endpoint_doc::Doc;
@@ -11,22 +11,23 @@ const WARNINGS_MAX: usize = 5;
 const NAME_BYTES: std::ops::RangeInclusive<usize> = 3..=40;
 
 impl Params {
-    /// Refuses what an operation would silently drop. Without `realms` or `groups`, for example, a change covers everyone.
-    pub(crate) fn refuse_dropped(&self, known: &[Param]) -> Result<(), Refusal> {
+    /// Refuses what an endpoint would silently drop. Without `realms` or `groups`, for example, a change covers everyone.
+    pub(crate) fn refuse_dropped(&self, doc: &Doc) -> Result<(), Refusal> {
         if self.has_ignored_query {
             return Err(invalid_param("request", "has both a query string and a JSON body; send one"));
         }
-        let kind_of = |name: &str| known.iter().find(|param| param.name == name).map(|param| param.kind);
+        let kind_of = |name: &str| doc.all_params().find(|param| param.name == name).map(|param| param.kind);
         for (name, _) in self.iter() {
             let problem = match kind_of(name) {
-                None if known.is_empty() => "this endpoint has no parameters".to_owned(),
+                None if doc.all_params().next().is_none() => "this endpoint has no parameters".to_owned(),
                 None => {
-                    let names: Vec<&str> = known.iter().map(|param| param.name).collect();
+                    let names: Vec<&str> = doc.all_params().map(|param| param.name).collect();
                     format!("unknown parameter; expected {}", names.join(", "))
                 }
                 Some(ParamType::List | ParamType::Text) if self.repeated.contains(name) => {
                     format!("was sent twice; use '{name}[]' for a list")
                 }
+                Some(_) if self.repeated.contains(name) => "was sent twice".to_owned(),
                 Some(_) => continue,
             };
             return Err(invalid_param(&format!("{name:.64}"), problem));

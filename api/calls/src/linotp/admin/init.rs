@@ -1,7 +1,7 @@
 //! `/admin/init`, `verify` and `invite`: enrollment.
 
 use tessera_api_http::reply::{QR_WIDTH, QrOptions, image_tag, svg_uri};
-use tessera_api_ops::enroll_params::{detail_pairs, read};
+use tessera_api_ops::enroll_params::{detail_pairs, read, read_common};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::enrollment::draft::EnrolledToken;
 use tessera_core::decide::enrollment::link::Invitation;
@@ -61,25 +61,26 @@ struct Pairing<'a> {
     svg: String,
 }
 
-const COMMON_PARAMS: &[Param] = &[
+const INIT_PARAMS: &[Param] = &[
     optional("type", Text, "token type (default: `hmac`)"),
     optional("serial", Text, "serial number; generated if omitted"),
-    optional("prefix", Text, "prefix for a generated serial number"),
-    optional("description", Text, "description"),
-    optional("pin", Secret, "the PIN entered before the OTP"),
-    optional("encryptpin", Flag, "store the PIN encrypted so that it can be retrieved"),
     optional(
         "enable",
         Flag,
         "enable or disable the token; by default, a new token is enabled and an existing one keeps its status",
     ),
     optional("verify", Flag, "keep the token pending until its first OTP is verified (`/admin/verify`)"),
-    optional("scope", Text, "paths for which the token is valid, as JSON"),
-    optional("rollout", Text, "if present, the token is valid only for self-service"),
-];
-const SEED_PARAMS: &[Param] = &[
     optional("otpkey", Secret, "the seed in hex, or the password for type `pw`"),
     optional("genkey", OneOf(&["0", "1"]), "set to 1 to generate a seed"),
+];
+/// What [`read_common`] reads, besides the user and the type.
+const SHARED_PARAMS: &[Param] = &[
+    optional("prefix", Text, "prefix for a generated serial number"),
+    optional("description", Text, "description"),
+    optional("pin", Secret, "the PIN entered before the OTP"),
+    optional("encryptpin", Flag, "store the PIN encrypted so that it can be retrieved"),
+    optional("scope", Text, "paths for which the token is valid, as JSON"),
+    optional("rollout", Text, "if present, the token is valid only for self-service"),
     optional("otplen", Number, "OTP length"),
     optional("hashlib", OneOf(&["sha1", "sha256", "sha512"]), "hash function"),
     optional("timeStep", Number, "seconds between OTPs"),
@@ -158,7 +159,7 @@ pub(crate) const INIT: Doc = Doc::new(
      A `u2f` token takes `phase=registration1`, which returns `detail.registerrequest`, and then \
      `phase=registration2` with the same `serial` and `pin` and the key's response as `otpkey`.",
 )
-.with_params(&[COMMON_PARAMS, USER, SEED_PARAMS, TYPE_PARAMS, UPSTREAM_PARAMS, QR_PARAMS])
+.with_params(&[INIT_PARAMS, USER, SHARED_PARAMS, TYPE_PARAMS, UPSTREAM_PARAMS, QR_PARAMS])
 .differs_from_linotp(
     "`enable` takes a boolean. A generated `hmac` seed is as long as its hash. The `userpin` and \
      `sopin` of an eToken NG-OTP are stored with the token. The error for a missing TOTP seed names \
@@ -198,7 +199,8 @@ impl ReplyFormat {
 pub(crate) const VERIFY: Doc =
     Doc::new("Verifies the first OTP of a new token and activates the token.", &[value::<bool>()])
         .notes("For tokens enrolled with `verify`. Consumes the OTP. Tessera extension.")
-        .with_params(&[ONE_SERIAL, &[required("otp", Secret, "the OTP, without the PIN")]]);
+        .with_params(&[ONE_SERIAL, &[required("otp", Secret, "the OTP, without the PIN")]])
+        .strict();
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp").ok_or(Refusal::MissingParameter("otp"))?;
@@ -275,15 +277,20 @@ pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-ti
     .notes("Requires permission to enroll this token type and, except for administrators, the `selfservice.url` setting. Revokes the user's previous link. Tessera extension.")
     .with_params(&[
         USER,
+        SHARED_PARAMS,
         &[
+            optional("genkey", OneOf(&["1"]), "may be left out, because the seed is always generated"),
             optional("type", OneOf(&["totp", "hmac", "fido2", "push", "qr"]), "token type (default: `totp`)"),
             optional("send", Flag, "whether to send the link by email (default: true)"),
         ],
     ])
-    .extra_params("same parameters as `/admin/init`; serial and seed are always generated");
+    .strict();
 
 pub(crate) async fn invite(mut call: Call) -> Result<Reply, Failure> {
-    let request = Invite { token: read(&mut call)?, send_email: call.params.flag("send")?.unwrap_or(true) };
+    let mut token = read_common(&mut call)?;
+    // `/admin/init` takes a misspelled value for false, as LinOTP does.
+    token.encrypt_pin = call.params.flag("encryptpin")?.unwrap_or(false);
+    let request = Invite { token, send_email: call.params.flag("send")?.unwrap_or(true) };
     Ok(reply::value(token_link(&call.run(request).await?)))
 }
 

@@ -23,7 +23,8 @@ pub(crate) const EXPORT: Doc = Doc::new(
     "Exports the audit log with its hashes and signatures.",
     &[Content::Other("application/x-ndjson")],
 )
-.with_params(&[&[optional("from", Number, "first row to export; defaults to the oldest")]]);
+.with_params(&[&[optional("from", Number, "first row to export; defaults to the oldest")]])
+.strict();
 
 pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
     let from = call.params.number::<u64>("from")?.unwrap_or(1);

@@ -359,7 +359,8 @@ pub(crate) const EXPLAIN_POLICY: Doc = Doc::new(
 .notes(
     "A draft takes the place of the stored policy with the same name. Drafts require write \
              permission because their conditions can query any user attribute. Tessera extension.",
-);
+)
+.strict();
 
 /// This endpoint is a Tessera extension; LinOTP does not have it.
 pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {

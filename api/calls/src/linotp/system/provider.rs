@@ -107,7 +107,8 @@ pub(crate) async fn set_provider(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) const TEST_DRAFT: Doc =
     Doc::new("Tests a provider's definition without saving it.", TEST_PROVIDER.replies)
         .with_params(SET_PROVIDER.params)
-        .notes("Takes the parameters of `/system/setProvider`, and sends no message.");
+        .notes("Takes the parameters of `/system/setProvider`, and sends no message.")
+        .strict();
 
 pub(crate) async fn test_draft(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("system/testProvider");

@@ -110,7 +110,8 @@ pub(crate) const CHANGE_ALIASES: Doc =
             NAME,
             optional("add", List, "aliases to add, as a list or comma-separated"),
             optional("remove", List, "aliases to remove, as a list or comma-separated"),
-        ]]);
+        ]])
+        .strict();
 
 pub(crate) async fn change_aliases(call: Call) -> Result<Reply, Failure> {
     let names = |parameter: &str| -> Vec<String> {
