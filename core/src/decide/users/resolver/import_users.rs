@@ -159,5 +159,5 @@ pub fn stored_users(
 ) -> Result<Vec<ManagedUser>, SealError> {
     let Some(Parameter::Secret(sealed)) = definition.parameters.get(USERS) else { return Ok(Vec::new()) };
     let list = keyring.open(Purpose::Resolver, &secret_identity(name, USERS), sealed)?;
-    Ok(stored_list::decode(&list).unwrap_or_default())
+    stored_list::decode(&list).ok_or(SealError::Corrupt(sealed.key))
 }
