@@ -14,7 +14,7 @@ use super::old_database::OldDatabase;
 use super::segments::{Segments, segment_of};
 use super::{AuditLogError, ChainedRow, RETAINED_ROWS_MIN, files};
 use crate::diagnostics::format_with_source;
-use crate::storage::disk::{DiskSpace, io_error};
+use crate::storage::disk::io_error;
 use crate::storage::wal::sync_dir;
 
 /// sled's data file, without which its other files mean nothing.
@@ -190,7 +190,7 @@ fn import(dir: &Path, database: &OldDatabase, segments: &Segments) -> Result<(),
 /// Fails if a second copy of a log with this many rows must not grow any further.
 fn check_room(dir: &Path, rows: u64) -> Result<(), AuditLogError> {
     // A leader whose disk is low would remove the oldest rows on all nodes.
-    if rows > RETAINED_ROWS_MIN && DiskSpace::for_path(dir).is_ok_and(|space| space.is_low()) {
+    if rows > RETAINED_ROWS_MIN && files::space(dir).is_some_and(|space| space.is_low()) {
         tracing::error!("a second copy of the audit log must leave a tenth of the disk free");
         return Err(AuditLogError::DiskFull);
     }

@@ -40,10 +40,24 @@ pub(super) fn lock(dir: &Path) -> Result<File, FileError> {
     Ok(file)
 }
 
+#[cfg(test)]
+thread_local! {
+    /// Replaces the disk's figures, because filling a real one needs root.
+    pub(super) static SPACE: std::cell::Cell<Option<DiskSpace>> = const { std::cell::Cell::new(None) };
+}
+
+pub(super) fn space(dir: &Path) -> Option<DiskSpace> {
+    #[cfg(test)]
+    if let Some(space) = SPACE.get() {
+        return Some(space);
+    }
+    DiskSpace::for_path(dir).ok()
+}
+
 /// Fails unless `bytes` can be written without taking the space that the Raft log needs.
 pub(super) fn check_space(dir: &Path, bytes: usize) -> Result<(), AuditLogError> {
     let needed = MIN_FREE_BYTES / 2 + bytes as u64;
-    let is_full = DiskSpace::for_path(dir).is_ok_and(|space| space.free_bytes < needed);
+    let is_full = space(dir).is_some_and(|space| space.free_bytes < needed);
     if is_full { Err(AuditLogError::DiskFull) } else { Ok(()) }
 }
 

@@ -1,8 +1,10 @@
 //! The database of releases up to 0.4.0. The tests in `cli/tests/system` open data that those releases have written.
 
+use super::super::conversion::Mirror;
 use super::super::database::key;
 use super::super::old_database::OldDatabase;
 use super::*;
+use crate::storage::disk::DiskSpace;
 
 fn open_old(dir: &Path) -> OldDatabase {
     OldDatabase::open(&dir.join("history")).unwrap()
@@ -123,4 +125,35 @@ fn database_that_breaks_after_the_conversion_is_made_anew() {
     fs::write(dir.path().join("history/conf"), b"not sled's configuration").unwrap();
     assert_eq!(all_rows(&reopen(dir.path())), rows(100));
     assert_eq!(old_rows(dir.path()), rows(100));
+}
+
+#[test]
+fn conversion_of_a_long_log_leaves_a_tenth_of_the_disk_free() {
+    let dir = old_audit_log(&rows(300));
+    let history = dir.path().join("history");
+    let database = open_old(dir.path());
+    database.0.meta.insert("complete", &(RETAINED_ROWS_MIN + 1).to_be_bytes()).unwrap();
+    database.0.sync().unwrap();
+    drop(database);
+    files::SPACE.set(Some(DiskSpace { free_bytes: 9 << 30, total: 100 << 30 }));
+    assert!(matches!(AuditLog::open(&history), Err(AuditLogError::DiskFull)));
+    assert!(!history.join("segments").exists(), "0.4.0 would never free that space");
+    assert_eq!(old_rows(dir.path()), rows(300));
+    files::SPACE.set(Some(DiskSpace { free_bytes: 11 << 30, total: 100 << 30 }));
+    assert_eq!(all_rows(&reopen(dir.path())), rows(300));
+}
+
+#[test]
+fn database_that_breaks_under_load_is_left_alone_until_the_next_start() {
+    let dir = old_audit_log(&rows(100));
+    let history = dir.path().join("history");
+    let segments = Segments::open(&history).unwrap();
+    let mut mirror = Mirror::convert(&history, &segments).unwrap().unwrap();
+    mirror.write::<()>(|_| Err(AuditLogError::CorruptRow(1))).unwrap();
+    mirror.write(|database| database.insert(&rows(150))).unwrap();
+    segments.append(&rows(150)[100..]).unwrap();
+    drop((mirror, segments));
+    assert_eq!(old_rows(dir.path()), rows(100));
+    drop(reopen(dir.path()));
+    assert_eq!(old_rows(dir.path()), rows(150));
 }
