@@ -35,7 +35,7 @@ pub trait StateRead {
     fn index(&self, index: &IndexKey) -> (Revision, Vec<Key>);
     fn index_revision(&self, index: &IndexKey) -> Revision;
     fn index_len(&self, index: &IndexKey) -> usize;
-    /// Visits records in key order, starting at `from`.
+    /// Visits records in key order, starting at `from`. The stored replies of logins may be left out.
     fn scan(&self, from: &Key, step: ScanVisitor<'_>);
     /// Visits tokens starting at serial `from`. Much faster than [`Self::scan`], because nothing is copied.
     fn tokens<'s>(&'s self, from: &str, step: TokenScanVisitor<'_, 's>);

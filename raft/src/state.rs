@@ -16,6 +16,7 @@ use crate::audit_log::{ChainedRow, Gaps, next_chain_hash};
 use crate::diagnostics::fault_injection;
 use crate::format::batch::{Command, CommandReply, ParsedCommand};
 use crate::format::codec;
+use crate::format::format_level::REPLY_QUEUE_LEVEL;
 use records::Records;
 use topic::{Topic, Topics};
 
@@ -73,7 +74,7 @@ impl State {
         parsed: ParsedCommand<'_>,
         rows: &mut Vec<ChainedRow>,
     ) -> CommandReply {
-        self.counters.time = self.counters.time.max(time);
+        self.set_time(self.counters.time.max(time));
         match parsed.command {
             Command::Txn { id, acked_below, txn } => {
                 let outcome = self.apply_once(id, acked_below, txn);
@@ -100,8 +101,13 @@ impl State {
         }
     }
 
+    fn set_time(&mut self, time: UnixMillis) {
+        self.counters.time = time;
+        self.records.set_time(time);
+    }
+
     fn set_time_back(&mut self, time: UnixMillis) {
-        self.counters.time = self.counters.time.min(time);
+        self.set_time(self.counters.time.min(time));
         // Rewind the session timestamps too. Sessions last used "in the future" would otherwise expire far too late.
         for (_, session) in &mut self.sessions {
             session.last_used = session.last_used.min(time);
@@ -195,6 +201,13 @@ impl State {
             Slot { revision, created, record }
         });
         self.records.replace(key, old.as_ref(), new.as_ref(), revision);
+        match key {
+            Key::FormatLevel if self.format_level() >= REPLY_QUEUE_LEVEL => {
+                self.records.start_reply_queue(self.counters.time);
+            }
+            Key::FormatLevel => self.records.end_reply_queue(),
+            _ => {}
+        }
     }
 
     /// Appends the transaction's rows to the hash chain if it was newly committed.
@@ -274,7 +287,7 @@ impl State {
         self.counters
     }
 
-    /// Iterates over the records in key order.
+    /// Iterates over the records in key order, and then over the stored replies of logins.
     pub(crate) fn records(&self) -> impl Iterator<Item = EncodedRecord<'_>> {
         self.records.iter()
     }
@@ -297,6 +310,7 @@ impl State {
     /// Replaces all records with those of a snapshot.
     pub(crate) fn load_records(&mut self, loader: RecordLoader) {
         self.records = loader.finish();
+        self.records.set_time(self.counters.time);
     }
 
     pub(crate) fn restore_index(&mut self, index: &IndexKey, revision: Revision) {
@@ -306,9 +320,11 @@ impl State {
     /// Applies a transaction outside the log, while restoring from a backup.
     pub(crate) fn apply_during_restore(&mut self, mut txn: Txn, rows: &mut Vec<ChainedRow>) -> Outcome {
         // Set the time even if it moves backwards, because the backup may come from a cluster whose clock was ahead.
-        self.counters.time = txn.now;
+        self.set_time(txn.now);
         let encoded = take_rows(&mut txn);
         let outcome = self.apply_txn(txn);
+        // A restore drops all replies, but cannot scan for those in the queue.
+        self.records.end_reply_queue();
         self.append_audit_rows(&outcome, &encoded, rows);
         outcome
     }
@@ -366,6 +382,8 @@ pub(crate) mod btree;
 mod digest;
 mod outcome_cache;
 mod records;
+#[cfg(test)]
+mod reply_tests;
 #[cfg(test)]
 pub(crate) mod tests;
 pub mod topic;

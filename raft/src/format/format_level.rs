@@ -26,6 +26,9 @@ pub(crate) const STREAMS_LEVEL: u32 = 8;
 /// The format level from which no node can go back to a release that keeps its audit rows in sled.
 pub(crate) const AUDIT_SEGMENTS_LEVEL: u32 = 8;
 
+/// The format level from which the stored replies of logins expire without a transaction.
+pub(crate) const REPLY_QUEUE_LEVEL: u32 = 8;
+
 /// The level of a state that has no level record.
 pub const FIRST_LEVEL: u32 = 1;
 

@@ -69,7 +69,7 @@ pub(crate) fn load(
             expected: supported_level,
         });
     }
-    let (mut state, mut records) = (State::default(), RecordLoader::default());
+    let (mut state, mut records) = (State::default(), RecordLoader::new(header.format_level));
     while let Some((section, bytes)) = reader.next_record()? {
         load_record(&mut state, &mut records, section, bytes).map_err(SnapshotError::Record)?;
     }

@@ -5,6 +5,7 @@
 //! every read.
 
 mod bulk_loader;
+mod reply_queue;
 
 use std::cell::Cell;
 use std::fmt;
@@ -20,6 +21,7 @@ use tessera_core::state::{ScanVisitor, Slot, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
 
 pub(crate) use self::bulk_loader::RecordLoader;
+use self::reply_queue::{ReplyId, ReplyQueue};
 use crate::format::codec::zero_copy::Reader;
 use crate::format::codec::{self, CodecError};
 use crate::state::btree::PagedMap;
@@ -34,6 +36,8 @@ pub(super) struct Records {
     /// The set of (index, key) pairs. Values are empty.
     members: PagedMap,
     expiries: OrdSet<(UnixMillis, Key)>,
+    /// The replies of logins. Below the format level that has the queue, they are ordinary records.
+    replies: Option<ReplyQueue>,
     /// Cached revision of [`IndexKey::Configuration`], which every node reads for every login.
     configuration: Revision,
 }
@@ -142,25 +146,59 @@ fn member_key(index: &IndexKey, key_bytes: &[u8]) -> KeyBuf {
 }
 
 impl Records {
-    pub(super) const fn len(&self) -> usize {
-        self.slots.len()
+    pub(super) fn len(&self) -> usize {
+        self.slots.len() + self.replies.as_ref().map_or(0, |replies| replies.iter().count())
+    }
+
+    fn encoded_slot(&self, key: &Key) -> Option<&[u8]> {
+        match (&self.replies, ReplyId::of(key)) {
+            (Some(replies), Some(id)) => replies.get(id),
+            _ => self.slots.get(&encode_key(key)),
+        }
     }
 
     pub(super) fn get(&self, key: &Key) -> Option<Slot> {
-        self.slots.get(&encode_key(key)).map(decode_slot)
+        self.encoded_slot(key).map(decode_slot)
     }
 
     pub(super) fn revision(&self, key: &Key) -> Revision {
-        self.slots.get(&encode_key(key)).map_or(Revision(0), read)
+        self.encoded_slot(key).map_or(Revision(0), read)
     }
 
-    /// Iterates over the records in key order.
+    /// Iterates over the records in key order, and then over the queued replies.
     pub(super) fn iter(&self) -> impl Iterator<Item = EncodedRecord<'_>> {
-        self.slots.iter().map(|(key, slot)| EncodedRecord { key, slot })
+        let replies = self.replies.iter().flat_map(ReplyQueue::iter);
+        self.slots.iter().map(|(key, slot)| EncodedRecord { key, slot }).chain(replies)
+    }
+
+    /// Moves the replies of logins into the queue.
+    pub(super) fn start_reply_queue(&mut self, now: UnixMillis) {
+        let mut replies = self.replies.take().unwrap_or_else(|| ReplyQueue::empty_at(now));
+        let stored = self.expiries.iter().filter_map(|(_, key)| Some((ReplyId::of(key)?, key.clone())));
+        for (id, key) in stored.collect::<Vec<_>>() {
+            let slot = self.get(&key);
+            self.replace(&key, slot.as_ref(), None, Revision(0));
+            replies.write(id, &key, slot.as_ref());
+        }
+        self.replies = Some(replies);
+    }
+
+    /// Drops the queued replies, and stores later ones as ordinary records.
+    pub(super) fn end_reply_queue(&mut self) {
+        self.replies = None;
+    }
+
+    pub(super) fn set_time(&mut self, now: UnixMillis) {
+        if let Some(replies) = &mut self.replies {
+            replies.set_time(now);
+        }
     }
 
     /// Replaces `old`, which must be the current value, with `new` and updates the indexes.
     pub(super) fn replace(&mut self, key: &Key, old: Option<&Slot>, new: Option<&Slot>, revision: Revision) {
+        if let (Some(replies), Some(id)) = (&mut self.replies, ReplyId::of(key)) {
+            return replies.write(id, key, new);
+        }
         let indexes = |slot: Option<&Slot>| slot.map(|slot| slot.record.indexes(key)).unwrap_or_default();
         let (old_indexes, new_indexes) = (indexes(old), indexes(new));
         let key_bytes = encode_key(key);
@@ -280,6 +318,7 @@ impl Records {
         self.expiries.iter().take_while(move |(at, _)| *at <= now).map(|(_, key)| key)
     }
 
+    /// Leaves out the queued replies, which are only ever read by their IDs.
     pub(super) fn scan(&self, from: &Key, step: ScanVisitor<'_>) {
         let _ = self
             .slots
@@ -308,7 +347,7 @@ impl Records {
 
     /// Returns the counts of records, indexes, index members and expiries.
     pub(super) fn sizes(&self) -> [usize; 4] {
-        [self.slots.len(), self.index_meta.len(), self.members.len(), self.expiries.len()]
+        [self.len(), self.index_meta.len(), self.members.len(), self.expiries.len()]
     }
 
     /// Feeds the encoded records, index metadata, index members and expiries to the digest, in that order.

@@ -7,9 +7,11 @@ use std::ops::Range;
 use tessera_core::record::{IndexKey, Key, Record};
 use tessera_core::state::txn::Revision;
 
+use super::reply_queue::{ReplyId, ReplyQueue};
 use super::{Records, encode_index_key, encode_key};
 use crate::format::codec::zero_copy::Reader;
 use crate::format::codec::{self, CodecError};
+use crate::format::format_level::REPLY_QUEUE_LEVEL;
 use crate::state::btree::MapBuilder;
 
 /// Builds `Records` from a snapshot. Add all records first, then the index revisions.
@@ -31,6 +33,11 @@ struct PackedKeys {
 }
 
 impl RecordLoader {
+    pub(crate) fn new(format_level: u32) -> Self {
+        let replies = (format_level >= REPLY_QUEUE_LEVEL).then(ReplyQueue::default);
+        Self { records: Records { replies, ..Records::default() }, ..Self::default() }
+    }
+
     /// Adds a record in its snapshot encoding: key, revision, creation number and record.
     pub(crate) fn add_record(&mut self, encoded: &[u8]) -> Result<(), CodecError> {
         let mut reader = Reader::new(encoded);
@@ -49,6 +56,9 @@ impl RecordLoader {
 
     fn insert(&mut self, key: Key, record: &Record, slot: &[u8]) {
         let key_bytes = encode_key(&key);
+        if let (Some(replies), Some(id)) = (&mut self.records.replies, ReplyId::of(&key)) {
+            return replies.push(id, record.expires_at().unwrap_or_default(), &key_bytes, slot);
+        }
         for index in record.indexes(&key) {
             self.buffer.clear();
             index.write_ordered(&mut self.buffer);
