@@ -38,6 +38,10 @@ pub(crate) const QUEUE_CAPACITY: usize = 4096;
 const MAX_BATCH_COMMANDS: usize = 1000;
 /// Size limit for a batch. A single larger command is still accepted.
 const MAX_BATCH_BYTES: usize = 128 * 1024;
+/// Smaller batches mean that the cluster has CPU time to spare, so a pause would only add latency.
+const PAUSE_FROM_COMMANDS: usize = 8;
+const PAUSE_MAX: Duration = Duration::from_millis(4);
+
 /// After this timeout, the outcome of a batch is reported as unknown.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a batch waits for a new leader to commit its first entry.
@@ -197,17 +201,22 @@ struct Worker {
 impl Worker {
     async fn run(self) {
         let mut in_flight = FuturesUnordered::new();
-        let mut last_started = Instant::now();
+        let (mut last_started, mut last_len, mut idle_interval) = (Instant::now(), 0, Duration::ZERO);
         loop {
             let interval =
-                if in_flight.is_empty() { Some(Duration::ZERO) } else { self.health.entry_interval() };
+                if in_flight.is_empty() { Some(idle_interval) } else { self.health.entry_interval() };
             tokio::select! {
                 biased;
-                Some(()) = in_flight.next() => {}
+                Some(()) = in_flight.next() => {
+                    let took = last_started.elapsed();
+                    idle_interval = took + pause_after(last_len, took);
+                }
                 permit = self.next_permit(last_started + interval.unwrap_or_default()), if interval.is_some() => {
                     let Some(permit) = permit else { break };
                     last_started = Instant::now();
-                    in_flight.push(self.propose(self.take_batch(), permit));
+                    let batch = self.take_batch();
+                    last_len = batch.len();
+                    in_flight.push(self.propose(batch, permit));
                 }
             }
         }
@@ -268,6 +277,11 @@ impl Worker {
         self.counters.latency.add(started.elapsed());
         respond_all(responders, reply, &self.counters);
     }
+}
+
+/// Returns how long to wait after a batch, so that the clients just answered can join the next one.
+fn pause_after(commands: usize, took: Duration) -> Duration {
+    if commands < PAUSE_FROM_COMMANDS { Duration::ZERO } else { (took / 2).min(PAUSE_MAX) }
 }
 
 /// Proposes a batch and waits for its replies. Every error counts as an unknown outcome: even an entry that this node has
