@@ -150,16 +150,23 @@ impl Doc {
 }
 
 pub const fn required(name: &'static str, kind: ParamType, description: &'static str) -> Param {
-    Param { name, kind, location: ParamLocation::QueryOrBody, required: true, description }
+    Param { required: true, ..optional(name, kind, description) }
 }
 
 pub const fn optional(name: &'static str, kind: ParamType, description: &'static str) -> Param {
-    Param { name, kind, location: ParamLocation::QueryOrBody, required: false, description }
+    Param {
+        name,
+        kind,
+        is_comma_list: false,
+        location: ParamLocation::QueryOrBody,
+        required: false,
+        description,
+    }
 }
 
 /// Describes the path parameter `{name}`.
 pub const fn path_param(name: &'static str, description: &'static str) -> Param {
-    Param { name, kind: Text, location: ParamLocation::Path, required: true, description }
+    Param { location: ParamLocation::Path, ..required(name, Text, description) }
 }
 
 /// Describes an envelope with `T` as `result.value`.

@@ -63,8 +63,8 @@ pub struct Params {
     repeated: BTreeSet<String>,
     /// The names that a JSON body set to null or to a list with an empty element, as an unset variable would.
     blank: Vec<String>,
-    /// Whether a JSON body has replaced a query string.
-    has_ignored_query: bool,
+    /// Why a part of the request was not read at all.
+    unread: Option<&'static str>,
     /// The number of leading entries that came from the URL.
     query_len: usize,
     /// The endpoint's description, used to catch undocumented parameters.
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn json_loses_no_restriction() {
+    fn a_strict_endpoint_loses_no_restriction() {
         let params = vec![tessera_proto::SetApplication::description().params.as_slice()];
         let known = &Doc::new("", &[]).with_params(params.leak());
         for (groups, is_taken) in [("[]", true), (r#"["a"]"#, true), ("null", false), (r#"[" "]"#, false)] {
@@ -378,6 +378,19 @@ mod tests {
         }
         let both = decode(Some("dry_run=true"), BodyKind::Json, br#"{"name": "a"}"#).unwrap();
         assert!(both.refuse_dropped(known).is_err());
+        let file =
+            "--b\r\nContent-Disposition: form-data; name=\"realm\"; filename=\"r\"\r\n\r\nlab\r\n--b--";
+        for (kind, body, is_taken) in [
+            (BodyKind::None, "", true),
+            (BodyKind::None, r#"{"dry_run": true}"#, false),
+            (BodyKind::Form, "groups[]=a&groups[]=b", true),
+            (BodyKind::Form, "realm[]=a&realm[]=b", false),
+            (BodyKind::Form, "dry_run=false&dry_run=true", false),
+            (BodyKind::Multipart("b".to_owned()), file, false),
+        ] {
+            let params = decode(Some("name=a"), kind, body.as_bytes()).unwrap();
+            assert_eq!(params.refuse_dropped(known).is_ok(), is_taken, "{body}");
+        }
     }
 
     #[test]

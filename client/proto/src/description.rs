@@ -17,6 +17,8 @@ pub struct Description {
 pub struct Param {
     pub name: &'static str,
     pub kind: ParamType,
+    /// Whether this text is a comma-separated list, which may also be sent as a list.
+    pub is_comma_list: bool,
     pub location: ParamLocation,
     pub required: bool,
     pub description: &'static str,
@@ -56,12 +58,20 @@ impl Description {
         let fields = properties.map(|(name, property)| Param {
             name,
             kind: param_type(property),
+            is_comma_list: words(property, "format").eq(["comma-separated"]),
             location,
             required: words(schema, "required").any(|required| required == name),
             description: paragraphs(property).join(" ").leak(),
         });
         let description = "The content, as described above.";
-        let file = Param { name: "file", kind: ParamType::File, location, required: true, description };
+        let file = Param {
+            name: "file",
+            kind: ParamType::File,
+            is_comma_list: false,
+            location,
+            required: true,
+            description,
+        };
         let mut params: Vec<_> = takes_file.then_some(file).into_iter().chain(fields).collect();
         params.sort_by_key(|param| !param.required);
         let text: &str = paragraphs(schema).join("\n\n").leak();

@@ -28,7 +28,7 @@ pub struct SetRadiusClient {
     ///
     /// If the networks of two clients overlap, the matching client with the smaller network is used.
     #[serde(default, with = "comma_list")]
-    #[schemars(with = "Option<String>")]
+    #[schemars(with = "Option<String>", extend("format" = "comma-separated"))]
     #[arg(long)]
     pub address: Option<Vec<String>>,
     /// The realm of the client's users; if empty, it is taken from the user name.

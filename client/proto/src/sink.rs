@@ -35,14 +35,14 @@ pub struct SetSink {
     ///
     /// `!` excludes a type. `!other` leaves out most page views and listings.
     #[serde(default, with = "comma_list")]
-    #[schemars(with = "Option<String>")]
+    #[schemars(with = "Option<String>", extend("format" = "comma-separated"))]
     #[arg(long, value_delimiter = ',')]
     pub types: Option<Vec<String>>,
     /// Send only the events of these comma-separated realms; empty for all events.
     ///
     /// Configuration changes and many actions by serial number name no realm, so this filter drops them.
     #[serde(default, with = "comma_list")]
-    #[schemars(with = "Option<String>")]
+    #[schemars(with = "Option<String>", extend("format" = "comma-separated"))]
     #[arg(long, value_delimiter = ',')]
     pub realms: Option<Vec<String>>,
     /// The format of events; `json` by default.

@@ -103,7 +103,6 @@ pub(crate) async fn unblock_source(call: Call, request: proto::UnblockSource) ->
 
 pub(crate) async fn why(call: Call, request: proto::DiagnoseUser) -> Result<proto::Diagnosis, Failure> {
     let application = filled(request.application).as_deref().map(Into::into);
-    // Unlike `request.user`, `call.user()` also accepts the spelling `resconf`.
     let found = call.run(Diagnose { user: call.user(), client: filled(request.client), application }).await?;
     let failure = match found.outcome {
         Outcome::Rejected(Rejection::Reason(reason)) => Some(reason.code().to_owned()),

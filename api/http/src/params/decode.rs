@@ -70,14 +70,16 @@ fn boundary(attributes: &str) -> Option<String> {
 pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params, DecodeError> {
     let mut params = Params::default();
     if matches!(kind, BodyKind::Json) {
-        params.has_ignored_query = query.is_some_and(|query| !query.is_empty());
+        let has_query = query.is_some_and(|query| !query.is_empty());
+        params.unread = has_query.then_some("has both a query string and a JSON body; send one");
     } else {
         params.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
     }
     params.query_len = params.entries.len();
     match kind {
         BodyKind::Json => params.parse_json(body)?,
-        BodyKind::None => {}
+        BodyKind::None if body.is_empty() => {}
+        BodyKind::None => params.unread = Some("has a body whose Content-Type is neither JSON nor a form"),
         BodyKind::Form => params.parse_urlencoded(body)?,
         BodyKind::Multipart(boundary) => params.parse_multipart(body, &boundary)?,
     }
@@ -205,12 +207,14 @@ impl Params {
                     let value = self.decode_text(content);
                     self.add(&name, value)?;
                 }
-                Some((name, Some(_))) if self.files.iter().any(|(known, _, _)| *known == name) => {}
+                Some((name, Some(_))) if self.files.iter().any(|(known, _, _)| *known == name) => {
+                    self.unread = Some("has two files of one name");
+                }
                 Some((_, Some(_))) if self.files.len() >= MAX_PARAMETERS => {
                     return Err(DecodeError::TooManyParameters);
                 }
                 Some((name, Some(file))) => self.files.push((name, file, content.to_vec())),
-                None => {}
+                None => self.unread = Some("has a part without a name"),
             }
             rest = next;
         }

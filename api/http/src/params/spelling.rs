@@ -13,21 +13,28 @@ const NAME_BYTES: std::ops::RangeInclusive<usize> = 3..=40;
 impl Params {
     /// Refuses what an endpoint would silently drop. Without `realms` or `groups`, for example, a change covers everyone.
     pub(crate) fn refuse_dropped(&self, doc: &Doc) -> Result<(), Refusal> {
-        if self.has_ignored_query {
-            return Err(invalid_param("request", "has both a query string and a JSON body; send one"));
+        if let Some(problem) = self.unread {
+            return Err(invalid_param("request", problem));
         }
-        let kind_of = |name: &str| doc.all_params().find(|param| param.name == name).map(|param| param.kind);
-        for (name, _) in self.iter() {
+        let kind_of = |name: &str| {
+            let param = doc.all_params().find(|param| param.name == name)?;
+            Some(if param.is_comma_list { ParamType::List } else { param.kind })
+        };
+        let values = self.entries.iter().map(|(name, _)| (name, false));
+        for (name, is_file) in values.chain(self.files.iter().map(|(name, ..)| (name, true))) {
             let problem = match kind_of(name) {
                 None if doc.all_params().next().is_none() => "this endpoint has no parameters".to_owned(),
                 None => {
                     let names: Vec<&str> = doc.all_params().map(|param| param.name).collect();
                     format!("unknown parameter; expected {}", names.join(", "))
                 }
-                Some(ParamType::List | ParamType::Text) if self.repeated.contains(name) => {
+                Some(kind) if is_file && kind != ParamType::File => "cannot be sent as a file".to_owned(),
+                Some(ParamType::List) if self.repeated.contains(name) => {
                     format!("was sent twice; use '{name}[]' for a list")
                 }
-                Some(_) if self.repeated.contains(name) => "was sent twice".to_owned(),
+                Some(kind) if kind != ParamType::List && self.is_repeated(name) => {
+                    "takes one value, but was sent twice or as a list".to_owned()
+                }
                 Some(_) => continue,
             };
             return Err(invalid_param(&format!("{name:.64}"), problem));
