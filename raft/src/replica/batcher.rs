@@ -40,7 +40,10 @@ const MAX_BATCH_COMMANDS: usize = 1000;
 const MAX_BATCH_BYTES: usize = 128 * 1024;
 /// Smaller batches mean that the cluster has CPU time to spare, so a pause would only add latency.
 const PAUSE_FROM_COMMANDS: usize = 8;
+/// Clients in the same site are back within this time, however slow the disk or the link is.
 const PAUSE_MAX: Duration = Duration::from_millis(4);
+/// Tokio rounds a sleep up by this much, which on a fast machine is as long as a whole batch takes.
+const TIMER_TICK: Duration = Duration::from_millis(1);
 
 /// After this timeout, the outcome of a batch is reported as unknown.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(5);
@@ -281,7 +284,11 @@ impl Worker {
 
 /// Returns how long to wait after a batch, so that the clients just answered can join the next one.
 fn pause_after(commands: usize, took: Duration) -> Duration {
-    if commands < PAUSE_FROM_COMMANDS { Duration::ZERO } else { (took / 2).min(PAUSE_MAX) }
+    if commands < PAUSE_FROM_COMMANDS {
+        Duration::ZERO
+    } else {
+        (took / 2).saturating_sub(TIMER_TICK).min(PAUSE_MAX)
+    }
 }
 
 /// Proposes a batch and waits for its replies. Every error counts as an unknown outcome: even an entry that this node has
@@ -311,5 +318,17 @@ fn respond_all(responders: Vec<Responder>, reply: Option<BatchReply>, counters: 
     };
     for (responder, reply) in responders.into_iter().zip(replies) {
         responder.send(BatchOutcome::Reply(reply));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_full_and_slow_batch_is_followed_by_a_pause() {
+        for (commands, took, pause) in [(1, 20, 0), (7, 20, 0), (8, 2, 0), (8, 6, 2), (1000, 500, 4)] {
+            assert_eq!(pause_after(commands, Duration::from_millis(took)), Duration::from_millis(pause));
+        }
     }
 }
