@@ -378,6 +378,8 @@ mod tests {
         }
         let both = decode(Some("dry_run=true"), BodyKind::Json, br#"{"name": "a"}"#).unwrap();
         assert!(both.refuse_dropped(known).is_err());
+        let twice = decode(None, BodyKind::Json, br#"{"name": "a", "name": "b"}"#).unwrap();
+        assert!(twice.refuse_dropped(known).is_err() && twice.text("name") == Some("b"));
         let file =
             "--b\r\nContent-Disposition: form-data; name=\"realm\"; filename=\"r\"\r\n\r\nlab\r\n--b--";
         for (kind, body, is_taken) in [

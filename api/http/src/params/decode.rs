@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 
 use percent_encoding::percent_decode;
+use serde::de::{Deserializer as _, MapAccess, Visitor};
 use tessera_core::text::charset::decode_utf8_or_windows_1252;
 use tessera_core::user::user_input::is_garbled;
 use zeroize::Zeroizing;
@@ -172,8 +173,12 @@ impl Params {
 
     fn parse_json(&mut self, body: &[u8]) -> Result<(), DecodeError> {
         let body = Zeroizing::new(self.decode_text(body));
-        let object: serde_json::Map<String, serde_json::Value> =
-            serde_json::from_str(&body).map_err(|_| DecodeError::Json)?;
+        let mut parser = serde_json::Deserializer::from_str(&body);
+        let read = parser.deserialize_map(JsonObject).and_then(|read| parser.end().map(|()| read));
+        let (object, has_repeats) = read.map_err(|_| DecodeError::Json)?;
+        if has_repeats {
+            self.unread = Some("has a JSON key twice");
+        }
         for (name, value) in object {
             if let serde_json::Value::Array(elements) = value {
                 let elements: Vec<String> = elements.into_iter().map(json_text).collect();
@@ -219,6 +224,25 @@ impl Params {
             rest = next;
         }
         Ok(())
+    }
+}
+
+/// Reads an object in which the last value of a key wins, as in LinOTP, and tells whether any has lost.
+struct JsonObject;
+
+impl<'de> Visitor<'de> for JsonObject {
+    type Value = (serde_json::Map<String, serde_json::Value>, bool);
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Self::Value, A::Error> {
+        let (mut object, mut has_repeats) = (serde_json::Map::new(), false);
+        while let Some((name, value)) = members.next_entry()? {
+            has_repeats |= object.insert(name, value).is_some();
+        }
+        Ok((object, has_repeats))
     }
 }
 

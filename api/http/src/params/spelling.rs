@@ -29,6 +29,7 @@ impl Params {
                     format!("unknown parameter; expected {}", names.join(", "))
                 }
                 Some(kind) if is_file && kind != ParamType::File => "cannot be sent as a file".to_owned(),
+                Some(_) if is_file && self.has(name) => "was sent both as a file and as text".to_owned(),
                 Some(ParamType::List) if self.repeated.contains(name) => {
                     format!("was sent twice; use '{name}[]' for a list")
                 }
