@@ -201,12 +201,12 @@ impl State {
             Slot { revision, created, record }
         });
         self.records.replace(key, old.as_ref(), new.as_ref(), revision);
-        match key {
-            Key::FormatLevel if self.format_level() >= REPLY_QUEUE_LEVEL => {
+        if matches!(key, Key::FormatLevel) {
+            if self.format_level() >= REPLY_QUEUE_LEVEL {
                 self.records.start_reply_queue(self.counters.time);
+            } else {
+                self.records.end_reply_queue();
             }
-            Key::FormatLevel => self.records.end_reply_queue(),
-            _ => {}
         }
     }
 
