@@ -172,27 +172,27 @@ mod tests {
     }
 
     proptest! {
-           /// Most steps continue the newest version, and some branch off an earlier one.
-           #[test]
-           fn every_version_keeps_its_own_replies(
-               steps in proptest::collection::vec((0..6u8, 0..8u64, 0..3u64, 0..12usize), 1..60),
-           ) {
-               let mut versions = vec![(ReplyQueue::default(), Model::new())];
-               for ((id, lifetime, elapsed, back), content) in steps.into_iter().zip(0..) {
-                   let from = versions.len().saturating_sub(1 + back.saturating_sub(8));
-                   let (mut queue, mut model) = versions[from].clone();
-                   let now = queue.now.0 + elapsed;
-                   queue.set_time(UnixMillis(now));
-                   queue.push(ReplyId([id; 16]), UnixMillis(now + lifetime), &[id], &[content]);
-                   model.insert(id, (now + lifetime, content));
-                   versions.push((queue, model));
-               }
-               for (queue, model) in &mut versions {
-                   check(queue, model);
-                   queue.set_time(UnixMillis(queue.now.0 + 8));
-                   let index = queue.index.read();
-    prop_assert!(queue.items.is_empty() && index.items.len() == index.positions.len());
-               }
-           }
-       }
+        /// Most steps continue the newest version, and some branch off an earlier one.
+        #[test]
+        fn every_version_keeps_its_own_replies(
+            steps in proptest::collection::vec((0..6u8, 0..8u64, 0..3u64, 0..12usize), 1..60),
+        ) {
+            let mut versions = vec![(ReplyQueue::default(), Model::new())];
+            for ((id, lifetime, elapsed, back), content) in steps.into_iter().zip(0..) {
+                let from = versions.len().saturating_sub(1 + back.saturating_sub(8));
+                let (mut queue, mut model) = versions[from].clone();
+                let now = queue.now.0 + elapsed;
+                queue.set_time(UnixMillis(now));
+                queue.push(ReplyId([id; 16]), UnixMillis(now + lifetime), &[id], &[content]);
+                model.insert(id, (now + lifetime, content));
+                versions.push((queue, model));
+            }
+            for (queue, model) in &mut versions {
+                check(queue, model);
+                queue.set_time(UnixMillis(queue.now.0 + 8));
+                let index = queue.index.read();
+                prop_assert!(queue.items.is_empty() && index.items.len() == index.positions.len());
+            }
+        }
+    }
 }
