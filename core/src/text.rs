@@ -7,6 +7,7 @@ pub mod csv;
 pub mod deserializers;
 pub mod localized;
 pub mod percent;
+pub mod repeated_key;
 pub mod shell;
 pub(crate) mod suggestion;
 pub mod text_search;

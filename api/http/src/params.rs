@@ -64,7 +64,7 @@ pub struct Params {
     /// The names that a JSON body set to null or to a list with an empty element, as an unset variable would.
     blank: Vec<String>,
     /// Why a part of the request was not read at all.
-    unread: Option<&'static str>,
+    unread: Option<Cow<'static, str>>,
     /// The number of leading entries that came from the URL.
     query_len: usize,
     /// The endpoint's description, used to catch undocumented parameters.
@@ -380,6 +380,9 @@ mod tests {
         assert!(both.refuse_dropped(known).is_err());
         let twice = decode(None, BodyKind::Json, br#"{"name": "a", "name": "b"}"#).unwrap();
         assert!(twice.refuse_dropped(known).is_err() && twice.text("name") == Some("b"));
+        let nested = br#"{"name": "a", "groups": [{"id": 1, "id": 2}]}"#;
+        let refusal = decode(None, BodyKind::Json, nested).unwrap().refuse_dropped(known).unwrap_err();
+        assert!(refusal.to_string().contains("'id' twice"), "{refusal}");
         let file =
             "--b\r\nContent-Disposition: form-data; name=\"realm\"; filename=\"r\"\r\n\r\nlab\r\n--b--";
         for (kind, body, is_taken) in [
@@ -392,6 +395,17 @@ mod tests {
         ] {
             let params = decode(Some("name=a"), kind, body.as_bytes()).unwrap();
             assert_eq!(params.refuse_dropped(known).is_ok(), is_taken, "{body}");
+        }
+    }
+
+    #[test]
+    fn a_strict_endpoint_takes_a_document_as_a_file_or_as_text_but_not_both() {
+        const KNOWN: Doc =
+            Doc::new("", &[]).with_params(&[&[crate::endpoint_doc::required("file", ParamType::File, "")]]);
+        let body = b"--b\r\nContent-Disposition: form-data; name=file; filename=a\r\n\r\n{}\r\n--b--";
+        for (query, is_taken) in [(None, true), (Some("file={}"), false)] {
+            let params = decode(query, BodyKind::Multipart("b".to_owned()), body).unwrap();
+            assert_eq!(params.refuse_dropped(&KNOWN).is_ok(), is_taken, "{query:?}");
         }
     }
 

@@ -10,6 +10,7 @@ use tessera_core::decide::migration::policies::{MigratePolicies, SourcePolicy};
 use tessera_core::decide::migration::source::SourceToken;
 use tessera_core::decide::migration::tokens::MigrateTokens;
 use tessera_core::decide::migration::users::ListUsers;
+use tessera_core::text::repeated_key::check_unique_keys;
 use tessera_node::run_blocking;
 use tessera_proto::migration as proto;
 
@@ -86,6 +87,7 @@ fn read_batch<T: DeserializeOwned>(params: &Params, limits: &BatchLimits) -> Res
         if serde_json::from_slice::<Vec<serde::de::IgnoredAny>>(json).map_err(invalid)?.len() > limits.items {
             return Err(invalid_param("file", format!("more than {} items", limits.items)));
         }
+        check_unique_keys(json).map_err(|repeat| invalid_param("file", repeat.to_string()))?;
         serde_json::from_slice(json).map_err(invalid)
     })
 }

@@ -6,8 +6,8 @@
 use std::borrow::Cow;
 
 use percent_encoding::percent_decode;
-use serde::de::{Deserializer as _, MapAccess, Visitor};
 use tessera_core::text::charset::decode_utf8_or_windows_1252;
+use tessera_core::text::repeated_key::check_unique_keys;
 use tessera_core::user::user_input::is_garbled;
 use zeroize::Zeroizing;
 
@@ -72,7 +72,7 @@ pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params
     let mut params = Params::default();
     if matches!(kind, BodyKind::Json) {
         let has_query = query.is_some_and(|query| !query.is_empty());
-        params.unread = has_query.then_some("has both a query string and a JSON body; send one");
+        params.unread = has_query.then_some("has both a query string and a JSON body; send one".into());
     } else {
         params.parse_urlencoded(query.unwrap_or_default().as_bytes())?;
     }
@@ -80,7 +80,9 @@ pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params
     match kind {
         BodyKind::Json => params.parse_json(body)?,
         BodyKind::None if body.is_empty() => {}
-        BodyKind::None => params.unread = Some("has a body whose Content-Type is neither JSON nor a form"),
+        BodyKind::None => {
+            params.unread = Some("has a body whose Content-Type is neither JSON nor a form".into())
+        }
         BodyKind::Form => params.parse_urlencoded(body)?,
         BodyKind::Multipart(boundary) => params.parse_multipart(body, &boundary)?,
     }
@@ -173,11 +175,10 @@ impl Params {
 
     fn parse_json(&mut self, body: &[u8]) -> Result<(), DecodeError> {
         let body = Zeroizing::new(self.decode_text(body));
-        let mut parser = serde_json::Deserializer::from_str(&body);
-        let read = parser.deserialize_map(JsonObject).and_then(|read| parser.end().map(|()| read));
-        let (object, has_repeats) = read.map_err(|_| DecodeError::Json)?;
-        if has_repeats {
-            self.unread = Some("has a JSON key twice");
+        // The last value of a key wins, as in LinOTP.
+        let object: serde_json::Map<_, _> = serde_json::from_str(&body).map_err(|_| DecodeError::Json)?;
+        if let Err(repeat) = check_unique_keys(body.as_bytes()) {
+            self.unread = Some(repeat.to_string().into());
         }
         for (name, value) in object {
             if let serde_json::Value::Array(elements) = value {
@@ -213,36 +214,17 @@ impl Params {
                     self.add(&name, value)?;
                 }
                 Some((name, Some(_))) if self.files.iter().any(|(known, _, _)| *known == name) => {
-                    self.unread = Some("has two files of one name");
+                    self.unread = Some("has two files of one name".into());
                 }
                 Some((_, Some(_))) if self.files.len() >= MAX_PARAMETERS => {
                     return Err(DecodeError::TooManyParameters);
                 }
                 Some((name, Some(file))) => self.files.push((name, file, content.to_vec())),
-                None => self.unread = Some("has a part without a name"),
+                None => self.unread = Some("has a part without a name".into()),
             }
             rest = next;
         }
         Ok(())
-    }
-}
-
-/// Reads an object in which the last value of a key wins, as in LinOTP, and tells whether any has lost.
-struct JsonObject;
-
-impl<'de> Visitor<'de> for JsonObject {
-    type Value = (serde_json::Map<String, serde_json::Value>, bool);
-
-    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Self::Value, A::Error> {
-        let (mut object, mut has_repeats) = (serde_json::Map::new(), false);
-        while let Some((name, value)) = members.next_entry()? {
-            has_repeats |= object.insert(name, value).is_some();
-        }
-        Ok((object, has_repeats))
     }
 }
 

@@ -13,8 +13,8 @@ const NAME_BYTES: std::ops::RangeInclusive<usize> = 3..=40;
 impl Params {
     /// Refuses what an endpoint would silently drop. Without `realms` or `groups`, for example, a change covers everyone.
     pub(crate) fn refuse_dropped(&self, doc: &Doc) -> Result<(), Refusal> {
-        if let Some(problem) = self.unread {
-            return Err(invalid_param("request", problem));
+        if let Some(problem) = &self.unread {
+            return Err(invalid_param("request", problem.to_string()));
         }
         let kind_of = |name: &str| {
             let param = doc.all_params().find(|param| param.name == name)?;

@@ -74,6 +74,18 @@ fn one_invalid_item_rejects_the_whole_file() {
 }
 
 #[test]
+fn a_repeated_key_rejects_the_file() {
+    let mut state = cluster();
+    for (text, expected) in [
+        (r#"{"applications": {"vpn": {"enabled": true, "enabled": false}}}"#, "'enabled' twice"),
+        (r#"{"sms_providers": {"x": {"config": "{\"URL\": 1, \"URL\": 2}"}}}"#, "'URL' twice"),
+    ] {
+        let request = ApplyConfig { document: SecretText::new(text.to_owned()), ..request(&json!({})) };
+        assert_rejected(&mut state, request, expected);
+    }
+}
+
+#[test]
 fn masked_secrets_are_kept_only_for_the_same_destination() {
     let mut state = configured();
     let (exported, secrets) = (export(&mut state).to_string(), stored_secrets(&state));
