@@ -7,7 +7,7 @@ use super::{roles, self_enrollment};
 use crate::decide::prelude::*;
 use crate::settings::retired::is_retired;
 use crate::settings::{is_always_secret, stored_key};
-use crate::text::repeated_key::{RepeatedKey, check_unique_keys};
+use crate::text::repeated_key::check_unique_keys;
 
 /// Leaves room for the history entry in a transaction of 4 MiB.
 const BYTES_MAX: usize = 2 * 1024 * 1024;
@@ -133,7 +133,11 @@ fn add(targets: &mut Targets, kind: Kind, name: &str, value: Value) -> Result<()
     } else {
         ItemId::new(kind, if kind == Kind::Setting { stored_key(name) } else { name.trim() })
     };
-    let mut item = parse_provider_config(Item(fields)).map_err(|repeat| invalid(&repeat.to_string()))?;
+    // Some fields are JSON in a string, such as a resolver's `Map`.
+    for text in fields.values().filter_map(Value::as_str) {
+        check_unique_keys(text.as_bytes()).map_err(|repeat| invalid(&repeat.to_string()))?;
+    }
+    let mut item = parse_provider_config(Item(fields));
     if id.is_internal() && !is_retired(&id.name) {
         return Err(invalid("Tessera maintains this item itself"));
     }
@@ -156,13 +160,12 @@ fn add(targets: &mut Targets, kind: Kind, name: &str, value: Value) -> Result<()
 }
 
 /// A provider's settings may also be a JSON string, because TOML has no null.
-fn parse_provider_config(item: Item) -> Result<Item, RepeatedKey> {
-    let text = item.0.get("config").and_then(Value::as_str).unwrap_or_default();
-    check_unique_keys(text.as_bytes())?;
-    Ok(match serde_json::from_str::<Map<String, Value>>(text) {
-        Ok(config) => item.with("config", config),
-        Err(_) => item,
-    })
+fn parse_provider_config(item: Item) -> Item {
+    let text = item.0.get("config").and_then(Value::as_str);
+    match text.and_then(|text| serde_json::from_str::<Map<String, Value>>(text).ok()) {
+        Some(config) => item.with("config", config),
+        None => item,
+    }
 }
 
 fn is_reference(fields: &Map<String, Value>) -> bool {

@@ -79,6 +79,7 @@ fn a_repeated_key_rejects_the_file() {
     for (text, expected) in [
         (r#"{"applications": {"vpn": {"enabled": true, "enabled": false}}}"#, "'enabled' twice"),
         (r#"{"sms_providers": {"x": {"config": "{\"URL\": 1, \"URL\": 2}"}}}"#, "'URL' twice"),
+        (r#"{"resolvers": {"x": {"Map": "{\"userid\": \"a\", \"userid\": \"b\"}"}}}"#, "'userid' twice"),
     ] {
         let request = ApplyConfig { document: SecretText::new(text.to_owned()), ..request(&json!({})) };
         assert_rejected(&mut state, request, expected);
