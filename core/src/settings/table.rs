@@ -256,7 +256,7 @@ table! {
         /// Older rows are removed about once an hour.
         row("audit.retention_days", formats::RETENTION, "0").retention()
             .label(msg::setting_retention_days).help(msg::setting_use_0_keep_events) => audit_days_max: Option<u64>;
-        /// The log may exceed the limit by a tenth.
+        /// The log may exceed the limit by a tenth. A lower limit takes effect within about a minute.
         row("audit.retention_rows", formats::RETENTION, "10000000").listed().alias("", "0").if_invalid("0").retention()
             .label(msg::setting_maximum_number_events).help(msg::setting_use_0_for_no) => audit_rows_max: Option<u64>;
     }
