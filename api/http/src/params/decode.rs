@@ -81,7 +81,7 @@ pub fn decode(query: Option<&str>, kind: BodyKind, body: &[u8]) -> Result<Params
         BodyKind::Json => params.parse_json(body)?,
         BodyKind::None if body.is_empty() => {}
         BodyKind::None => {
-            params.unread = Some("has a body whose Content-Type is neither JSON nor a form".into())
+            params.unread = Some("has a body whose Content-Type is neither JSON nor a form".into());
         }
         BodyKind::Form => params.parse_urlencoded(body)?,
         BodyKind::Multipart(boundary) => params.parse_multipart(body, &boundary)?,
