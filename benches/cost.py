@@ -3,6 +3,7 @@
 
 The kernel's counts are for three nodes together. Instructions and allocations are for one node under Valgrind, without
 hashing: "deciding" covers the threads that serve clients, and "applying" replication, the log and the audit log.
+The row "idle" is for one second without logins, and "quiet" for one login per second.
 
 Requires an idle machine, root, perf, valgrind, slapd, openssl, programs with symbols, and
 `cargo build --release -p tessera-benches`.
@@ -30,12 +31,14 @@ from harness.wait import wait_for
 from kernel_counts import KernelCounts
 from servers import BenchCluster, cluster
 
-LOGINS = ["lone", "bare", "policies", "application"]
+LOGINS = ["idle", "quiet", "lone", "bare", "policies", "application"]
 KERNEL_COLUMNS = ["CPU µs", "system calls", "wake-ups", "log bytes"]
 VALGRIND_COLUMNS = ["deciding", "applying", "allocations", "decide"]
 RESULTS = re.compile(r'^tessera_otp_results_total{result="(\w+)".* (\d+)$', re.MULTILINE)
-# At this rate, a login shares no work with the next one.
-LONE = ["--rate=30", "--users=4"]
+# Logins per second. At these rates, a login shares no work with the next one.
+RATES = {"idle": 0, "quiet": 1, "lone": 30}
+# Periodic work dominates an idle or quiet cluster, so its runs are this many times longer.
+PERIODIC_FACTOR = 20
 TOTP_SECONDS = 30
 PORTS_PER_SITE = 25
 
@@ -57,6 +60,13 @@ class Site:
         if set(+results) - {"accepted"}:
             raise RuntimeError(f"not every login was accepted: {dict(results)}")
         return results["accepted"]
+
+    def measure_idle(self, seconds: int) -> dict[str, float]:
+        """Return the counts per second."""
+        counter = self.new_counter()
+        counter.start()
+        time.sleep(seconds)
+        return {name: count / seconds for name, count in counter.stop().items()}
 
     def measure(self, seconds: int, uses_up_accounts: bool) -> dict[str, float]:
         """Return the counts per login."""
@@ -97,8 +107,8 @@ def start_site(
     (size, clients), radius = (1, 16) if is_traced else (3, 64), port + 20
     with cluster(program, directory, port, size, f"--radius-port={radius}") as nodes:
         options = [f"--users={clients * 4}"]
-        if login == "lone":
-            clients, options = 1, LONE
+        if login in RATES:
+            clients, options = 1, [f"--rate={RATES[login]}", "--users=4"]
         elif login != "bare":
             realistic.add_users(nodes, ldap, users)
             realistic.write_accounts(directory / "accounts.csv", users)
@@ -126,11 +136,12 @@ def print_rows(
         for number, program in enumerate(args.programs):
             home, port = directory / f"{login}-{number}{'-traced' * is_traced}", args.port + 1 + number * PORTS_PER_SITE
             sites.append(running.enter_context(start_site(program, home, port, login, ldap, users, is_traced=is_traced)))
-        for visit in [""] if login in {"lone", "bare"} else [", first", ", returning"]:
+        seconds = args.seconds * (PERIODIC_FACTOR if login in {"idle", "quiet"} else 1)
+        for visit in [""] if login in {*RATES, "bare"} else [", first", ", returning"]:
             if visit == ", returning":
                 time.sleep(TOTP_SECONDS - time.time() % TOTP_SECONDS)
             for site in sites:
-                costs = site.measure(args.seconds, uses_up_accounts=visit == ", first")
+                costs = site.measure_idle(seconds) if login == "idle" else site.measure(seconds, visit == ", first")
                 figures = " | ".join(f"{costs.get(name, 0):,.{0 if costs.get(name, 0) > 100 else 1}f}" for name in columns)
                 print(f"| {login}{visit} | {site.program} | {figures} |", flush=True)
 
@@ -153,7 +164,7 @@ def main() -> None:
             if args.only in {None, tool}:
                 is_traced = tool == "valgrind"
                 print(f"\n| login | program | {' | '.join(columns)} |\n{'|---' * (len(columns) + 2)}|")
-                for login in [login for login in args.logins if not (is_traced and login == "lone")]:
+                for login in [login for login in args.logins if not (is_traced and login in RATES)]:
                     print_rows(args, directory, login, ldap, users[:: 20 if is_traced else 1], is_traced=is_traced)
 
 
