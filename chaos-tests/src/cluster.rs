@@ -298,10 +298,16 @@ impl Cluster {
 
     async fn logged_in_client(&self, node: Option<u64>, urls: &[String]) -> Result<TestClient> {
         let client = TestClient::new(node, urls, self.timeline.clone())?;
-        // Retry, because on a busy machine the nodes may take a while to agree on a leader.
-        let login = || async { client.client().login(ADMIN, ADMIN_PASSWORD).await.ok() };
-        wait::until("the administrator to log in", login).await.with_context(|| format!("at {urls:?}"))?;
+        log_in(&client).await.with_context(|| format!("at {urls:?}"))?;
         Ok(client)
+    }
+
+    /// Gives these clients and the cluster's own a new session.
+    pub async fn log_in_again(&self, clients: &[TestClient]) -> Result<()> {
+        for client in clients.iter().chain(&self.observers) {
+            log_in(client).await?;
+        }
+        Ok(())
     }
 
     /// Raises the fail counter limit so that tokens never lock, and widens the look-ahead window.
@@ -409,4 +415,10 @@ fn read_log_tail(path: &Path) -> String {
     let panic = lines.iter().skip_while(|line| !line.contains(" panicked at ")).take(2);
     let panic: String = panic.flat_map(|line| [*line, "\n"]).collect();
     format!("--- {}\n{last}\n{panic}", path.display())
+}
+
+/// Retries, because on a busy machine the nodes may take a while to agree on a leader.
+async fn log_in(client: &TestClient) -> Result<()> {
+    let login = || async { client.client().login(ADMIN, ADMIN_PASSWORD).await.ok() };
+    wait::until("the administrator to log in", login).await.map(drop)
 }

@@ -71,6 +71,8 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         callers::check(cluster).await?;
         let new_level = wait_for_newest_level(cluster).await?;
         report.add("format level", format!("{old_level}, then {new_level}"));
+        // The sessions of 0.4.0 end at this point, as the changelog says.
+        cluster.log_in_again(&node_clients).await?;
         cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         replays.check().await?;
         callers::check(cluster).await?;
