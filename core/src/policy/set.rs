@@ -7,7 +7,9 @@ use std::time::Duration;
 use tessera_texts::{Text, text};
 
 use super::action_syntax::{ActionMap, RawValue};
-use super::catalogue::authentication::{FORWARD_TIMEOUT, OTPPIN, PASSTHRU};
+use super::catalogue::authentication::{
+    FORWARD_PUSH, FORWARD_SECONDS_MAX, FORWARD_TIMEOUT, OTPPIN, PASSTHRU,
+};
 use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
 use super::catalogue::enrollment::{AUTOASSIGNMENT, AUTOENROLLMENT};
 use super::catalogue::{self, Action};
@@ -398,6 +400,9 @@ impl PolicySet {
     /// Returns the longest `forward_timeout` that any login can have.
     #[must_use]
     pub fn longest_forward_timeout(&self) -> Duration {
+        if self.may_set(FORWARD_PUSH.scope, FORWARD_PUSH.name) {
+            return Duration::from_secs(FORWARD_SECONDS_MAX.unsigned_abs());
+        }
         if !self.may_set(FORWARD_TIMEOUT.scope, FORWARD_TIMEOUT.name) {
             return Duration::ZERO;
         }

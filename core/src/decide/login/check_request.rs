@@ -7,6 +7,14 @@ use crate::decide::prelude::*;
 use crate::decision::upstream_request::PluginRequest;
 use crate::secret::constant_time_eq;
 
+/// Keywords that a user can enter to request a challenge from a specific token type.
+pub(super) const METHODS: [(&str, TokenType); 4] = [
+    ("push", TokenType::Push),
+    ("sms", TokenType::Sms),
+    ("email", TokenType::Email),
+    ("phone", TokenType::Voice),
+];
+
 /// `validate/check` and related endpoints: authenticates a user.
 #[derive(Clone, Debug, Default)]
 pub struct Check {

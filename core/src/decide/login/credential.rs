@@ -8,7 +8,7 @@ use encoding_rs::WINDOWS_1252;
 use zeroize::Zeroizing;
 
 use super::authorize::LoginUser;
-use super::check_request::{Check, CredentialForm};
+use super::check_request::{Check, CredentialForm, METHODS};
 use super::forward_server::is_forwarded;
 use super::verdict::Verdict;
 use super::without_pin::effective_token;
@@ -25,14 +25,6 @@ use crate::policy::value::{OtpPinMode, OtpSeparator};
 use crate::secret::SealError;
 use crate::token::{Attempt, TokenError, forward};
 use crate::user::user_input::unicode_forms;
-
-/// Keywords that a user can enter to request a challenge from a specific token type.
-const METHODS: [(&str, TokenType); 4] = [
-    ("push", TokenType::Push),
-    ("sms", TokenType::Sms),
-    ("email", TokenType::Email),
-    ("phone", TokenType::Voice),
-];
 
 /// If the account is not allowed to log in to the host, sshd overwrites the password with repetitions of this byte
 /// string.

@@ -3,6 +3,7 @@
 mod factors;
 pub(super) mod local_copy;
 pub(crate) mod policy;
+mod push;
 pub(super) mod request;
 pub(super) mod transactions;
 
@@ -54,7 +55,9 @@ pub(super) fn query_servers(
     user: &KnownUser,
     check: &Check,
 ) -> Result<Option<Verdict>, Stop> {
-    let Some(policy::Forwarding { urls, learns, .. }) = policy::find(cx, user)? else { return Ok(None) };
+    let Some(policy::Forwarding { urls, learns, pushes, .. }) = policy::find(cx, user)? else {
+        return Ok(None);
+    };
     let reject = |cx: &mut Context<'_>, reason, value: &str| {
         cx.record_failure_with(reason, value);
         Ok(Some(Verdict::default()))
@@ -90,7 +93,7 @@ pub(super) fn query_servers(
         return reject(cx, FailureReason::ForwardMisconfigured, "");
     }
     let matched = local.map(|(LocalCopy::Used(serial) | LocalCopy::Unused(serial))| serial);
-    let Some(input) = Input::read(cx, user, (check, pass), matched.as_ref())? else {
+    let Some(input) = Input::read(cx, user, (check, pass), matched.as_ref(), pushes)? else {
         return Ok(Some(Verdict::default()));
     };
     let checks_methods = cx.login_rules().first_factor.is_some();
@@ -99,7 +102,8 @@ pub(super) fn query_servers(
         let copy = assumption.token.clone().filter(|_| checks_methods);
         return Ok(Some(Verdict::verified(Evidence::Upstream(copy))));
     }
-    let mut verdict = ask(cx, user, check, &servers)?;
+    let rejoined = pushes.then(|| push::with_comma(cx, check)).flatten();
+    let mut verdict = ask(cx, user, rejoined.as_ref().unwrap_or(check), &servers)?;
     // The server's token may have no PIN. The local copy vouches for the code, so this is no further guess.
     if let Some(code) = &input.code
         && cx.login.failure == Some(FailureReason::ForwardRejected)
@@ -118,7 +122,7 @@ pub(super) fn query_servers(
     // Learning then looks at the input itself, and has to see the OTP unused.
     let is_learned = verdict.is_verified() && learns && is_forwarded(cx, user)?;
     if verdict.is_verified() {
-        if verdict.remote_serial().is_some() || (suggests_token(check) && !is_learned) {
+        if verdict.remote_serial().is_some() || ((pushes || suggests_token(check)) && !is_learned) {
             record_upstream_factor(cx, user)?;
         }
         cx.verified_subject = Some(LoginSubject::User(user.owner.clone()));

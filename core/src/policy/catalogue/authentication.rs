@@ -7,6 +7,9 @@ use crate::policy::value::{AuthCache, LockDuration, OtpPinMode, OtpSeparator, Wo
 
 type Text = Box<str>;
 
+/// The longest wait for another server, which leaves its user time to answer a push.
+pub(crate) const FORWARD_SECONDS_MAX: i64 = 60;
+
 actions! { DEFINITIONS in Authentication;
     /// Selects what users enter before the OTP: the token PIN (0, `token_pin`), their resolver password (1, password),
     /// nothing (2, `only_otp`), or anything (3, `ignore_pin`).
@@ -73,6 +76,18 @@ actions! { DEFINITIONS in Authentication;
     FORWARD_SERVER: Text = "forward_server";
     /// Logins are forwarded only for users without a token.
     FORWARD_ON_NO_TOKEN: bool = "forward_on_no_token";
+    /// The `forward_server` of this policy asks for a push, so its answer to a password alone counts as both factors.
+    ///
+    /// # Details
+    ///
+    /// Use this action for a service such as Duo, and only if that service never accepts a login without a second factor.
+    /// Without the action, an application rejects a password alone, even if the other server has accepted it. The action
+    /// has no effect on the `forward_server` of another policy, or on a sign-in in the browser.
+    ///
+    /// A login waits 60 seconds for the server, unless this policy also has `forward_timeout`. Users can append a code or a
+    /// method after a comma, as in `password,123456` or `password,phone`. Tessera sends the two fields of OpenVPN's static
+    /// challenge in the same form.
+    FORWARD_PUSH: bool = "forward_push";
     /// When `forward_server` accepts a login, the user's token in Tessera is updated to match, so that Tessera can take
     /// over later.
     ///
@@ -88,9 +103,7 @@ actions! { DEFINITIONS in Authentication;
     /// The timeout covers all servers together, and your clients must wait longer. Without this action, a login
     /// waits only 1.5 seconds if every server has timed out three times in a row and none has been slow before. The
     /// same goes for the servers of `remote` and `radius` tokens.
-    ///
-    /// If the other server waits for a push to be approved, use 60 seconds.
-    FORWARD_TIMEOUT: i64 = "forward_timeout", Range(1, 60);
+    FORWARD_TIMEOUT: i64 = "forward_timeout", Range(1, FORWARD_SECONDS_MAX);
     /// The URL that receives responses from OCRA2 apps. Add more URLs as `qrtanurl.<id>`.
     ///
     /// # Details

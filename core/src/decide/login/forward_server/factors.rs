@@ -1,5 +1,6 @@
 //! Requires both of an application's factors in a forwarded login, whatever the other server is content with.
 
+use super::push::split_answer;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::enrollment::passkey_standing;
 use crate::decide::login::check_request::Check;
@@ -14,6 +15,12 @@ use crate::decide::prelude::*;
 use crate::policy::value::OtpPinMode;
 use crate::record::FirstFactor;
 
+const SINGLE_FACTOR_NOTE: &str =
+    "the other server accepted a single factor; if it has asked for a push, add forward_push to its policy";
+
+/// One way to split the input, and what the input then contains.
+type Reading<'t> = (PinOtpSplit<'t>, Content);
+
 /// What Tessera itself has found in the input.
 pub(super) struct Input {
     content: Content,
@@ -23,7 +30,7 @@ pub(super) struct Input {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Content {
-    /// Both factors, the answer to a challenge, or anything under LinOTP's rules.
+    /// Both factors, the answer to a challenge, anything under LinOTP's rules, or a first factor that a push completes.
     Complete,
     /// The first factor, which may only open a challenge.
     FirstFactor,
@@ -40,6 +47,7 @@ impl Input {
         user: &KnownUser,
         (check, pass): (&Check, &SecretText),
         copy: Option<&Serial>,
+        pushes: bool,
     ) -> Result<Option<Self>, Stop> {
         let text = pass.expose();
         // OpenID Connect has checked the password in a step of its own.
@@ -54,9 +62,16 @@ impl Input {
             Some(_) if check.cancels_enrollment() => Some(Content::FirstFactor),
             // An application's transactions are opened only after its first factor.
             Some(_) if non_empty(check.transaction_id.as_deref()).is_some() => Some(Content::Complete),
+            Some(FirstFactor::Application) if pushes => Some(Content::Complete),
             Some(FirstFactor::Application) => Some(Content::SecondStep),
-            Some(FirstFactor::Pin) => Some(read_pin(cx, user, check, text, copy)?),
-            Some(FirstFactor::Password) => return read_password(cx, user, check, text, copy),
+            Some(FirstFactor::Pin) => {
+                let readings = readings(cx, user, (check, text), copy, pushes);
+                Some(read_pin(cx, user, readings, copy)?)
+            }
+            Some(FirstFactor::Password) => {
+                let readings = readings(cx, user, (check, text), copy, pushes);
+                return read_password(cx, user, text, readings, copy);
+            }
         };
         if content.is_none() {
             record_password_failure(cx, user);
@@ -75,7 +90,7 @@ impl Input {
         Ok(match self.content {
             Content::SecondStep => require_second_factor(cx, user, pass, verdict)?,
             Content::FirstFactor if verdict.evidence() == Some(&Evidence::Upstream(None)) => {
-                overrule(cx, "the other server accepted a single factor", FailureReason::WrongOtp)
+                overrule(cx, SINGLE_FACTOR_NOTE, FailureReason::WrongOtp)
             }
             Content::WrongPin if verdict.is_verified() || verdict.remote_challenge().is_some() => overrule(
                 cx,
@@ -91,10 +106,10 @@ impl Input {
 fn readings<'t>(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    check: &Check,
-    text: &'t str,
+    (check, text): (&Check, &'t str),
     copy: Option<&Serial>,
-) -> Vec<(PinOtpSplit<'t>, Content)> {
+    pushes: bool,
+) -> Vec<Reading<'t>> {
     let prepends = cx.view.configuration().settings.prepends_pin();
     let mut splits = Vec::new();
     for serial in copy.map_or_else(|| tokens_of(cx, user), |serial| vec![serial.clone()]) {
@@ -107,20 +122,23 @@ fn readings<'t>(
         splits.push((PinOtpSplit::by_digits(text, format.length(), prepends), format));
     }
     splits.retain(|(split, format)| copy.is_some() || format.matches(split.otp));
-    let alone = copy.is_none().then_some((PinOtpSplit::pin_only(text), Content::FirstFactor));
-    let all = splits.into_iter().map(|(split, _)| (split, Content::Complete)).chain(alone);
+    let content = if pushes { Content::Complete } else { Content::FirstFactor };
+    let alone = copy.is_none().then_some((PinOtpSplit::pin_only(text), content));
+    let with_code = pushes.then(|| split_answer(check, text, prepends)).flatten().into_iter();
+    let with_code = with_code.chain(splits.into_iter().map(|(split, _)| split));
+    let all = with_code.map(|split| (split, Content::Complete)).chain(alone);
     all.filter(|(split, _)| !split.pin.is_empty() && check.form.allows_password(split.pin)).collect()
 }
 
 fn read_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    check: &Check,
     text: &str,
+    readings: Vec<Reading<'_>>,
     copy: Option<&Serial>,
 ) -> Result<Option<Input>, Stop> {
     // A directory that locks accounts gets one reading per request, and the next attempt gets the next one.
-    for (split, content) in readings(cx, user, check, text, copy) {
+    for (split, content) in readings {
         if password::verify_password_part(cx, user, if split.pin_only { "" } else { text }, split.pin)?
             .is_correct()
         {
@@ -136,15 +154,14 @@ fn read_password(
 fn read_pin(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    check: &Check,
-    text: &str,
+    readings: Vec<Reading<'_>>,
     copy: Option<&Serial>,
 ) -> Result<Content, Stop> {
     let serials = copy.map_or_else(|| tokens_of(cx, user), |serial| vec![serial.clone()]);
     let read = |serial| cx.view.token(serial).filter(|token| is_factor(token)).map(|token| (serial, token));
     let tokens: Vec<_> = serials.iter().filter_map(read).collect();
     let mut pins = PinCheck::new(OtpPinMode::TokenPin, Some(user));
-    for (split, content) in readings(cx, user, check, text, copy) {
+    for (split, content) in readings {
         // Only the other server knows the PIN of a user who has no token here.
         let mut is_correct = tokens.is_empty();
         for (serial, token) in &tokens {

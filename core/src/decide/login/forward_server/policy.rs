@@ -11,7 +11,7 @@ use crate::decision::upstream_request::ServiceAccount;
 use crate::policy::PolicySet;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authentication::{
-    FORWARD_LEARN, FORWARD_ON_NO_TOKEN, FORWARD_SERVER, FORWARD_TIMEOUT,
+    FORWARD_LEARN, FORWARD_ON_NO_TOKEN, FORWARD_PUSH, FORWARD_SECONDS_MAX, FORWARD_SERVER, FORWARD_TIMEOUT,
 };
 use crate::policy::forward_server::{SEAL_CONTEXT, Server, servers, service_account};
 use crate::policy::value::ActionValue;
@@ -24,6 +24,8 @@ pub(crate) struct Forwarding {
     pub(crate) timeout_seconds: Option<i64>,
     pub(crate) is_only_without_token: bool,
     pub(crate) learns: bool,
+    /// Whether the server asks for a push, so that it accepts no login without a second factor.
+    pub(crate) pushes: bool,
 }
 
 /// Returns `None` if no policy names a server for this login.
@@ -38,6 +40,7 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Forw
         Ok(policies.value(action, &subject, cx)?.filter(|found| found.value).map(|found| found.policy))
     };
     let (learner, mut limiter) = (turned_on_by(&FORWARD_LEARN)?, turned_on_by(&FORWARD_ON_NO_TOKEN)?);
+    let pusher = turned_on_by(&FORWARD_PUSH)?;
     let own_urls = learner.as_ref().and_then(|name| value_in(policies, name, &FORWARD_SERVER));
     let mut timeout_seconds = None;
     if own_urls.is_some() {
@@ -51,11 +54,15 @@ pub(crate) fn find(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Forw
     }
     let urls = if own_urls.is_some() { own_urls } else { value(cx, &FORWARD_SERVER, target)? };
     let Some(urls) = urls else { return Ok(None) };
-    if timeout_seconds.is_none() {
+    // Another policy's server may be content with a password.
+    let pusher = pusher.filter(|name| value_in(policies, name, &FORWARD_SERVER).as_ref() == Some(&urls));
+    if let Some(name) = &pusher {
+        timeout_seconds = value_in(policies, name, &FORWARD_TIMEOUT).or(Some(FORWARD_SECONDS_MAX));
+    } else if timeout_seconds.is_none() {
         timeout_seconds = value(cx, &FORWARD_TIMEOUT, target)?;
     }
     let (is_only_without_token, learns) = (limiter.is_some(), learner.is_some());
-    Ok(Some(Forwarding { urls, timeout_seconds, is_only_without_token, learns }))
+    Ok(Some(Forwarding { urls, timeout_seconds, is_only_without_token, learns, pushes: pusher.is_some() }))
 }
 
 fn value_in<T: ActionValue>(policies: &PolicySet, policy: &PolicyName, action: &Action<T>) -> Option<T> {

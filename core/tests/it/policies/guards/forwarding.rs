@@ -13,6 +13,7 @@ use crate::tokens::serial_request;
 pub(super) const FORWARD: &str = "forward_server=https://old.example.org/";
 
 fn forwarded(site: &mut Site, entry: EntryPoint, check: Check) -> ForwardedLogin {
+    site.state.questions.clear();
     site.log_in_at(entry, check);
     let mut asked = site.state.questions.drain(..);
     asked
@@ -208,4 +209,44 @@ fn an_applications_login_by_serial_is_forwarded_for_the_owner() {
     assert!(!site.with_old_server(|_| false, log_in) && site.with_old_server(|_| true, log_in));
     let by_serial = serial_request("H1", &[PASSWORD, HOTP_CODES[1]].concat()).0;
     assert_eq!(forwarded(&mut site, EntryPoint::Validate, by_serial).user, "hans");
+}
+
+const DUO: &str = "forward_server=https://duo.example.org/, forward_on_no_token, forward_push";
+
+#[test]
+fn a_service_that_pushes_gets_the_right_password_with_any_answer() {
+    let mut site = site();
+    application(site.policy(policy_with_action(DUO)), "vpn", |_| ());
+    let yubikey = format!(",{}", "cb".repeat(22));
+    for answer in ["", ",push", ",Phone2", ",123456", ",123456789", "123456", &yubikey] {
+        let (right, wrong) = (format!("pw-eva{answer}"), format!("wrong{answer}"));
+        let sent = forwarded(&mut site, EntryPoint::Validate, request("eva", &right));
+        assert_eq!((sent.pass.expose(), sent.timeout_seconds), (right.as_str(), Some(60)));
+        assert!(site.passes_any_server("eva", &right) && !site.passes_any_server("eva", &wrong), "{answer}");
+        assert!(!site.with_old_server(|_| false, |site| site.verdict("eva", &right).accepted()), "{answer}");
+    }
+    assert!(!site.passes_any_server("eva", "pw-eva,anything") && !site.passes_any_server("eva", ",push"));
+    assert!(!site.passes_any_server("hans", PASSWORD), "he has a token here");
+}
+
+#[test]
+fn a_service_that_pushes_gets_two_fields_joined_by_a_comma() {
+    let mut site = site();
+    application(site.policy(policy_with_action(DUO)), "vpn", |_| ());
+    for (answer, expected) in [("", "pw-eva"), ("phone", "pw-eva,phone"), ("1234567", "pw-eva,1234567")] {
+        let check = request("eva", &static_challenge("pw-eva", answer));
+        assert_eq!(forwarded(&mut site, EntryPoint::Validate, check).pass.expose(), expected);
+    }
+}
+
+#[test]
+fn only_the_server_of_the_policy_with_forward_push_may_accept_a_password() {
+    for general in [DUO, "forward_push"] {
+        let mut site = site();
+        site.policy(policy_with_action(general))
+            .policy(policy_with_action(FORWARD).name("personal").user("eva"));
+        application(&mut site, "vpn", |_| ());
+        assert!(!site.passes_any_server("eva", "pw-eva"), "{general}");
+        assert!(site.passes_any_server("eva", "pw-eva123456"), "{general}");
+    }
 }
