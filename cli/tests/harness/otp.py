@@ -70,3 +70,10 @@ def ocra(seed: str, suite: str, question: str, counter: int | None = None) -> st
 
 
 GENERATORS = {function.__name__: function for function in (hotp, totp, motp, dpw, ocra)}
+
+
+def matches_hash(stored: str, password: str) -> bool:
+    """Checks an offline code against its hash, as privacyIDEA's clients do."""
+    _, kind, rounds, *parts = stored.split("$")
+    salt, expected = (base64.b64decode(part.replace(".", "+") + "==") for part in parts)
+    return kind == "pbkdf2-sha512" and hashlib.pbkdf2_hmac("sha512", password.encode(), salt, int(rounds)) == expected

@@ -19,6 +19,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from gateways.freeradius import RestGateway
 from gateways.office import PIN, URLS, Office, Phone
 from harness.client import Client
+from harness.otp import matches_hash
 from harness.process import require, run
 
 pytestmark = pytest.mark.deploy
@@ -228,12 +229,6 @@ def test_a_passkey_is_enrolled_and_used_until_disabled(office, plugin):
     assert windows.refill(item)["response"] == {}
     office.tessera("token", "disable", item["serial"])
     assert windows.refill(item) == 905
-
-
-def matches_hash(stored, password):
-    _, kind, rounds, *parts = stored.split("$")
-    salt, expected = (base64.b64decode(part.replace(".", "+") + "==") for part in parts)
-    return kind == "pbkdf2-sha512" and hashlib.pbkdf2_hmac("sha512", password.encode(), salt, int(rounds)) == expected
 
 
 def test_offline_otps_are_issued_and_refilled(office):

@@ -78,7 +78,7 @@ class Approver:
     def next_notification(self):
         return self.notifications.get(timeout=TIMEOUT)
 
-    def approve(self, url, notification):
+    def approve(self, url, notification, **typed):
         """Taps the notification in a browser without a session, and confirms."""
         browser = Browser(url, ca=self.ca).visit(notification["path"])
-        assert "Login approved" in self.passkey.sign_page(browser, next(self.counters)).page
+        assert "Login approved" in self.passkey.sign_page(browser, next(self.counters), **typed).page
