@@ -68,7 +68,7 @@ const FORMS = {
   "SAML application": {
     ...application("cloud", "saml", { entity_id: "urn:cloud", acs_urls: "https://cloud.example.com/acs", attributes: "groups=memberOf" }, { attributes: "mail" }),
     required: ["entity_id", "acs_urls"],
-    concurrent: () => cluster.call("/system/setApplication", { name: "cloud", name_id: "persistent" }),
+    concurrent: () => cluster.call("/system/setApplication", { name: "cloud", name_id: "login" }),
   },
   "RADIUS client": {
     source: "admin/applications/radius_client.rs",

@@ -37,7 +37,7 @@ const sites = { "https://otp.example.com": issuer, "https://wiki.example.com": m
 const [metadata, certificate] = ["tessera.xml", "tessera.pem"].map((name) => join(cluster.dir, name));
 shell(codeBlock(GUIDE, "sh", sites));
 const echo = (name) => `<!--#echo var='${name}' -->`;
-const page = JSON.stringify({ id: echo("REMOTE_USER"), groups: echo("MELLON_groups") });
+const page = JSON.stringify({ id: echo("REMOTE_USER"), username: echo("MELLON_username"), groups: echo("MELLON_groups") });
 const directives = codeBlock(GUIDE, "apache", { "https://wiki.example.com": mellon, "/etc/apache2": "${root}" });
 servers.push(
   await startApache(cluster, port, ["auth_mellon", directives], { page, "tessera.xml": readFileSync(metadata), "mellon.key": shell("openssl genrsa 2048") }),
@@ -89,7 +89,9 @@ test("mod_auth_mellon signs a user in with a passkey alone", async () => {
   await user.page.context().clearCookies();
   await user.page.goto(`${mellon}/page`);
   await user.press("Use my passkey");
-  assert.deepEqual(await shownAt(user, mellon), { id: "ada", groups: "staff" });
+  const { id, ...attributes } = await shownAt(user, mellon);
+  assert.deepEqual(attributes, { username: "ada", groups: "staff" });
+  assert.match(id, /^[\w-]{20,}$/);
 });
 
 test("SimpleSAMLphp is added from its metadata, and its user sets up a token on the way", async () => {
@@ -111,7 +113,7 @@ test("SimpleSAMLphp is added from its metadata, and its user sets up a token on 
 });
 
 test("pysaml2 posts its request, takes a link, and shares the session until the sign-out", async () => {
-  shell(`tessera app add python --type saml --entity-id urn:pysaml2 --acs-url ${python}/acs --name-id persistent`);
+  shell(`tessera app add python --type saml --entity-id urn:pysaml2 --acs-url ${python}/acs`);
   const [user, seed] = [await newUser(), await fixtures.enroll("totp", "EVE", "eve")];
   await user.page.goto(python);
   await user.expectText("Sign in to python");

@@ -19,7 +19,7 @@ pub struct SamlChange {
     /// The service's metadata as XML, which replaces `entity_id` and `acs_urls`.
     #[arg(skip)]
     pub metadata: Option<String>,
-    /// What identifies a user to the service; a new application sends the login.
+    /// What identifies a user to the service; a new application sends the persistent ID.
     #[arg(long, help_heading = "SAML")]
     pub name_id: Option<NameIdKind>,
     /// Other names for attributes, such as `groups=memberOf`; an empty name leaves the attribute out.
@@ -33,12 +33,12 @@ choice_enum! {
     /// Variants are stored by position, so only append new ones.
     #[derive(Default)]
     pub enum NameIdKind {
-        /// The login, as the directory spells it.
-        #[default]
+        /// The login, as the directory spells it. The next holder of a login inherits its account at the service.
         Login = "login",
         /// The email address, which must be claimed too.
         Email = "email",
         /// An ID that outlasts a renaming, and never passes to another person.
+        #[default]
         Persistent = "persistent",
     }
 }

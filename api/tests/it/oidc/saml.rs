@@ -75,7 +75,7 @@ pub(super) async fn sign_in(site: &Site<'_>, browser: &mut Browser<'_>, url: &st
 }
 
 async fn a_response_answers_its_request_and_tells_only_what_was_chosen(site: &Site<'_>) {
-    add(site, "").await;
+    add(site, "name_id=login").await;
     let mut browser = site.browser();
     let response = sign_in(site, &mut browser, &request(""), "alice").await;
     assert_eq!(response.text("saml:NameID"), ["alice"]);
@@ -86,8 +86,7 @@ async fn a_response_answers_its_request_and_tells_only_what_was_chosen(site: &Si
         ["InResponseTo", "Destination", "Recipient"].map(|name| attribute(&response.0, name).unwrap());
     assert_eq!(addressed, ["_1", ACS, ACS]);
 
-    add(site, "name_id=persistent&claim_email=true&claim_groups=admins&attributes=groups%3DmemberOf,name%3D")
-        .await;
+    add(site, "claim_email=true&claim_groups=admins&attributes=groups%3DmemberOf,name%3D").await;
     let page = browser.open(&request(&format!("AssertionConsumerServiceURL='{ACS}2'"))).await;
     let (form, response) = (page.form("SAMLResponse"), page.saml_response().unwrap());
     assert_eq!((form.action, parse(&form.fields)["RelayState"].as_str()), (format!("{ACS}2"), "a&b"));
