@@ -175,8 +175,8 @@ pub(super) struct SkipOptions {
     ///
     /// Users have to step past them, which does not count as failures; in Yubico OTP mode, by plugging the key in N
     /// times. A device that is still more than `DefaultCountWindow` OTPs ahead needs a resync. All recovery codes end
-    /// unless N is 0. Time-based tokens always skip to the next time step, but an OTP from a device whose clock runs
-    /// fast may be accepted once more.
+    /// unless N is 0. A TOTP token skips the current code and, unless N is 0, also the next, so it may take a
+    /// minute until it works.
     ///
     /// Choose N to cover each user's logins since then, and 0 only if there were none. You cannot change N afterwards.
     #[arg(long, value_name = "N", default_value_t = DEFAULT_OTPS_TO_SKIP)]

@@ -150,7 +150,9 @@ impl TokenRules for Totp {
     ) -> Result<(), TokenError> {
         let step = stored_step(token)?.unwrap_or_else(|| default_step(window.settings));
         let current = step_at(window.now.seconds(), usage.time_shift, step).ok_or(INVALID_STEP)?;
-        usage.next_counter = usage.next_counter.max(current.saturating_add(1));
+        // A login accepts the next step too, so a device whose clock is slightly fast may have used it.
+        let last_used = current.saturating_add((window.counters > 0).into());
+        usage.next_counter = usage.next_counter.max(last_used.saturating_add(1));
         usage.auto_resync = None;
         Ok(())
     }

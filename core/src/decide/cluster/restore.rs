@@ -144,7 +144,7 @@ mod tests {
     #[test]
     fn archived_keys_skip_otps_according_to_their_type() {
         let now = 1_800_000_000;
-        for (token_type, expected) in [("hmac", 5 + 3), ("yubikey", 5 + 3 * 256), ("totp", now / 30 + 1)] {
+        for (token_type, expected) in [("hmac", 5 + 3), ("yubikey", 5 + 3 * 256), ("totp", now / 30 + 2)] {
             let mut state = state();
             state.now = UnixMillis::from_seconds(now);
             let enroll = |state: &mut TestState, seed: &str| {
@@ -177,6 +177,15 @@ mod tests {
         state.now = UnixMillis::from_seconds(1_111_111_111);
         assert!(check(&mut state, "T1", "050471"), "the next time step is valid");
         assert!(check(&mut state, "H1", "755224"), "a margin of 0 does not change HOTP counters");
+    }
+
+    #[test]
+    fn restore_invalidates_the_totp_that_a_fast_device_may_have_used() {
+        let mut state = state();
+        state.now = UnixMillis::from_seconds(1_111_111_109);
+        state.run(&restore(1)).unwrap();
+        state.now = UnixMillis::from_seconds(1_111_111_111);
+        assert!(!check(&mut state, "T1", "050471"));
     }
 
     /// Uses OTPs from two ten-second slots.
