@@ -8,13 +8,14 @@ use super::roles;
 use crate::decision::facts::{API_KEY_RESOLVER_SPEC, Administrator};
 use crate::policy::role::{Assignment, Holder, Role};
 
-use data_encoding::BASE32_NOPAD;
+use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use sha2::{Digest as _, Sha256};
 pub use tessera_proto::{CreateApiKey, ListApiKeys, NewApiKey, RevokeApiKey};
 
 use super::local_accounts::{audit_name, validate_name};
 use crate::decide::prelude::*;
 use crate::record::ApiKeyV1;
+use crate::record::RevocationV1;
 use crate::secret::constant_time_eq;
 use crate::user::AdminLogin;
 
@@ -125,11 +126,17 @@ impl Request for DeclareApiKey {
         cx.audit.user = name.as_str().into();
         cx.audit.realm = REALM.into();
         reject_administrator(cx, name)?;
+        if cx.view.get(&revocation_of(secret_hash)).is_some() {
+            return Err(Refusal::Conflict(
+                "this key has been revoked; configure one with a new secret".into(),
+            )
+            .into());
+        }
         let record = ApiKeyV1 {
             secret_hash: *secret_hash,
             scopes: scopes.iter().map(|scope| scope.as_str().into()).collect(),
             created_at: cx.facts.now,
-            created_by: "admin.api_key".into(),
+            created_by: DECLARED_BY.into(),
             expires_at: None,
         };
         cx.view.put(key::ApiKey(name.as_str().into()), record);
@@ -144,6 +151,15 @@ impl Request for DeclareApiKey {
         }
         roles::store::assign_to_new_key(cx, name, scopes)
     }
+}
+
+/// The creator of a key that comes from a node's configuration.
+const DECLARED_BY: &str = "admin.api_key";
+/// Outlasts any configuration that still has the revoked key.
+const REVOCATION_SECONDS: u64 = 100 * 365 * 86_400;
+
+fn revocation_of(secret_hash: &[u8; 32]) -> key::Revocation {
+    key::Revocation(format!("API key {}", HEXLOWER.encode(secret_hash)).into())
 }
 
 /// Policies could not tell a key from an administrator of the same name.
@@ -194,9 +210,15 @@ impl Request for RevokeApiKey {
         let name = self.name.as_str();
         cx.audit.user = name.into();
         cx.audit.realm = REALM.into();
-        let key = Key::ApiKey(AdminLogin::from(name));
-        let found = cx.view.get(&key).is_some();
-        if found {
+        let key = key::ApiKey(AdminLogin::from(name));
+        let stored = cx.view.get(&key);
+        let found = stored.is_some();
+        if let Some(stored) = stored {
+            // The next node to start would otherwise store the key again.
+            if &*stored.created_by == DECLARED_BY {
+                let expires_at = cx.facts.now.plus_seconds(REVOCATION_SECONDS);
+                cx.view.put(revocation_of(&stored.secret_hash), RevocationV1 { expires_at });
+            }
             cx.view.delete(key);
             roles::store::remove(cx, &Holder::ApiKey(name.to_owned()))?;
         }
@@ -291,6 +313,19 @@ mod tests {
             assert!(declare(key, "cluster").is_err(), "{key}");
         }
         assert!(state.run(&declare(&new.replace("jobs", "root"), "cluster").unwrap()).is_err());
+    }
+
+    #[test]
+    fn a_revoked_key_is_not_declared_again() {
+        let mut state = as_root();
+        let [old, new] = ["a", "b"].map(|letter| format!("tsk.jobs.{}", letter.repeat(32)));
+        let declare = |key: &str| DeclareApiKey::new(&key.into(), &["cluster".to_owned()]).unwrap();
+        state.run(&declare(&old)).unwrap();
+        assert_eq!(state.run(&RevokeApiKey { name: "jobs".to_owned() }), Ok(true));
+        assert!(state.run(&declare(&old)).unwrap_err().to_string().contains("revoked"));
+        assert!(VerifiedApiKey::verify(&state, &old, state.now).is_none());
+        state.run(&declare(&new)).unwrap();
+        assert!(VerifiedApiKey::verify(&state, &new, state.now).is_some());
     }
 
     #[test]
