@@ -3,6 +3,7 @@
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::person::{block, departure};
 use crate::decide::prelude::*;
+use crate::decide::tokens::link_issuer::is_abandoned;
 use crate::decide::tokens::state::{TokenState, TokenStates};
 use crate::named_enum;
 use crate::record::{SessionStage, SessionV1, TokenHead};
@@ -41,7 +42,7 @@ impl UserStatus {
         for key in user.owners().flat_map(|owner| state.index(&IndexKey::SessionsOfOwner(owner.clone())).1) {
             if let Some(Record::Session(session)) = state.stored(&key)
                 && session.realm == user.realm
-                && is_open_link(&session, now)
+                && is_open_link(cx, &session)?
             {
                 standing.raise(Self::Invited);
             }
@@ -54,8 +55,9 @@ impl UserStatus {
     }
 }
 
-pub(crate) fn is_open_link(session: &SessionV1, now: UnixMillis) -> bool {
-    session.stage == SessionStage::Invited && session.confirmed_at.is_none() && now < session.expires_at
+pub(crate) fn is_open_link(cx: &mut Context<'_>, session: &SessionV1) -> Result<bool, Stop> {
+    let is_unused = session.stage == SessionStage::Invited && session.confirmed_at.is_none();
+    Ok(is_unused && cx.facts.now < session.expires_at && !is_abandoned(cx, session)?)
 }
 
 /// What is known about a user so far.

@@ -77,7 +77,7 @@ pub(super) fn load(
         all.push(users);
     }
     add_tokens(cx, &mut all);
-    add_links_and_blocks(cx, &mut all);
+    add_links_and_blocks(cx, &mut all)?;
     Ok(all)
 }
 
@@ -101,15 +101,15 @@ fn add_tokens(cx: &mut Context<'_>, all: &mut [RealmUsers]) {
     });
 }
 
-fn add_links_and_blocks(cx: &Context<'_>, all: &mut [RealmUsers]) {
+fn add_links_and_blocks(cx: &mut Context<'_>, all: &mut [RealmUsers]) -> Result<(), Stop> {
     let state = cx.view.untracked_state();
     let sessions =
         state.records(Key::Session("".into())).take_while(|(key, _)| matches!(key, Key::Session(_)));
     for (_, record) in sessions {
         if let Record::Session(session) = &record
-            && is_open_link(session, cx.facts.now)
             && let Some(users) = all.iter_mut().find(|users| users.realm == session.realm)
             && let Some((_, standing)) = users.find_mut(OwnerHead::from(&session.owner))
+            && is_open_link(cx, session)?
         {
             standing.raise(UserStatus::Invited);
         }
@@ -123,6 +123,7 @@ fn add_links_and_blocks(cx: &Context<'_>, all: &mut [RealmUsers]) {
             }
         }
     }
+    Ok(())
 }
 
 impl RealmUsers {

@@ -17,7 +17,7 @@ use crate::decide::rights::{require_enroll_permission, require_unprotected_users
 use crate::decide::stored::invitation_jobs::{all_jobs, job_key};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::facts::{Administrator, Caller, Facts};
-use crate::record::InvitationJobV1;
+use crate::record::{InvitationJobV1, SessionV1};
 
 /// Returns the token info keys of an administrator's resolver and ID, and of an API key's name.
 fn keys() -> [String; 3] {
@@ -58,11 +58,38 @@ pub(crate) fn usable_invitation(
     Ok(None)
 }
 
+/// Returns true if a link for a single user has stopped working, because its issuer has left or lost the permission.
+///
+/// Lists call this for every link, so it does not look up the roles of ordinary users. An outage counts as a link that works.
+pub(crate) fn is_abandoned(cx: &mut Context<'_>, link: &SessionV1) -> Result<bool, Stop> {
+    let Some(serial) = &link.enrolling_token else { return Ok(false) };
+    let names_issuer = |token: &Arc<TokenV1>| keys().iter().any(|key| token.info.contains_key(key.as_str()));
+    let Some(token) = cx.view.untracked_state().stored_token(serial).filter(names_issuer) else {
+        return Ok(false);
+    };
+    let user = KnownUser::recorded(&link.owner, &link.login, link.realm.clone());
+    match cx.isolating_outages(|cx| fails_checks(cx, &user, (serial, &token), user.is_administrator())) {
+        Ok((is_abandoned, _)) => Ok(is_abandoned),
+        Err(Stop::Refuse(_)) => Ok(false),
+        Err(stop) => Err(stop),
+    }
+}
+
 /// Returns true if the issuer of `user`'s pending token could no longer issue it. Fails if an outage leaves that unknown.
 pub(crate) fn has_lost_its_issuer(
     cx: &mut Context<'_>,
     user: &KnownUser,
+    pending: (&Serial, &TokenV1),
+) -> Result<bool, Stop> {
+    fails_checks(cx, user, pending, true)
+}
+
+/// `compares_roles` also requires that `user` has no more permissions than the issuer.
+fn fails_checks(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
     (serial, token): (&Serial, &TokenV1),
+    compares_roles: bool,
 ) -> Result<bool, Stop> {
     let issued = Key::Token(serial.clone());
     let (issuer, at) = match keys().map(|key| token_info::text(&token.info, &key)) {
@@ -85,7 +112,7 @@ pub(crate) fn has_lost_its_issuer(
     let params = UserParams { realm: Some(user.realm.to_string()), ..UserParams::login(&user.login) };
     let is_allowed = may_issue(cx, issuer, at, |cx| {
         require_enroll_permission(cx, token.token_type, &params, &UserResolution::Known(user.clone()), None)?;
-        require_unprotected_users(cx, &[user.owner.clone()].into())
+        if compares_roles { require_unprotected_users(cx, &[user.owner.clone()].into()) } else { Ok(()) }
     })?;
     Ok(!is_allowed)
 }

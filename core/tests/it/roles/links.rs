@@ -2,10 +2,12 @@
 
 use tessera_core::decide::admins::api_key::{CreateApiKey, RevokeApiKey, VerifiedApiKey};
 use tessera_core::decide::diagnosis::Diagnose;
+use tessera_core::decide::rollout::user_list::{ListUserStatus, UserFilter};
 use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::enrollment_link::Invite;
+use tessera_core::decide::user_status::UserStatus;
 use tessera_core::decision::facts::AdminSession;
 use tessera_core::user::Owner;
 
@@ -32,11 +34,15 @@ fn follow(state: &mut TestState, link: &SessionCredential) -> Result<(), Refusal
 }
 
 fn is_shown_as_open(state: &mut TestState, invited: &str) -> bool {
-    state
-        .run(&Diagnose { user: UserParams::login(invited), ..Diagnose::default() })
-        .unwrap()
-        .invitation
-        .is_some()
+    let found = state.run(&Diagnose { user: UserParams::login(invited), ..Diagnose::default() }).unwrap();
+    let realm = invited.split_once('@').map_or("", |(_, realm)| realm).to_owned();
+    let filter = UserFilter { realm, ..UserFilter::default() };
+    let list =
+        ListUserStatus { filter, status: Some(UserStatus::Invited), limit: 10, ..ListUserStatus::default() };
+    let is_listed =
+        state.run(&list).unwrap().rows.iter().any(|row| invited.split('@').next() == Some(&row.user.login));
+    assert_eq!([found.status == Some(UserStatus::Invited), is_listed], [found.invitation.is_some(); 2]);
+    is_listed
 }
 
 #[test]
