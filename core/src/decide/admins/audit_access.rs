@@ -160,7 +160,13 @@ pub(crate) fn rows_of_user(
     let by_token = lists_any(Column::Serial, serials.iter().map(|serial| serial.as_str()));
     let guess = Filter::Any(vec![named(&user.login, pattern), by_token]);
     let configuration = cx.view.configuration();
-    Accounts::new(user.owners()).filter(configuration.resolvers_of(&user.realm), guess, reader)
+    let rows = Accounts::new(user.owners()).filter(configuration.resolvers_of(&user.realm), guess, reader);
+    if matches!(reader, Reader::Administrator) || user.owner.has_permanent_id() {
+        return rows;
+    }
+    // Under another name, the ID may have been someone else's.
+    let is_unnamed = Filter::matching(Column::User, vec![Pattern::exactly("")]);
+    Filter::All(vec![rows, Filter::Any(vec![named(&user.login, pattern), is_unnamed])])
 }
 
 fn named(login: &str, pattern: fn(&str) -> Pattern) -> Filter {
