@@ -16,9 +16,16 @@ const INTRODUCTION: &str = "\
 This page lists the HTTP endpoints with their parameters and their differences from LinOTP. The [HTTP API](http-api.md) page
 explains authentication, errors and retries. For the schema of each reply, read `/openapi.json` on any node.
 
-In a form or query string, send an array as `serial[]=A&serial[]=B`, or a single value as `serial=A`.
+In a form or query string, send an array as `serial[]=A&serial[]=B`, or a single value as `serial=A`. Parameters that several
+endpoints share are described at one of them, and the others link there.
 
 ";
+
+/// Shared parameters that take fewer characters than this are repeated, because a link would be no shorter.
+const SHARED_CHARS_MIN: usize = 100;
+
+/// The endpoint at which each parameter's row first appears.
+type Described = BTreeMap<String, String>;
 
 fn text(value: &Value) -> &str {
     value.as_str().unwrap()
@@ -78,14 +85,38 @@ fn parameter_rows(document: &Value, operation: &Value) -> String {
     rows
 }
 
-fn endpoint(document: &Value, path: &str, methods: &[String], operation: &Value) -> String {
+/// Replaces the rows that another endpoint already has with one link to that endpoint.
+fn link_shared_rows(rows: &str, path: &str, described: &mut Described) -> String {
+    let mut by_source = BTreeMap::<String, Vec<&str>>::new();
+    for row in rows.split_inclusive('\n') {
+        let source = described.entry(row.to_owned()).or_insert_with(|| path.to_owned());
+        by_source.entry(source.clone()).or_default().push(row);
+    }
+    by_source.retain(|source, shared| source != path && shared.concat().len() >= SHARED_CHARS_MIN);
+    let own =
+        rows.split_inclusive('\n').filter(|row| !by_source.values().flatten().any(|shared| shared == row));
+    let links = by_source.iter().map(|(source, shared)| {
+        let names: Vec<&str> = shared.iter().map(|row| row.split('|').nth(1).unwrap().trim()).collect();
+        let anchor = source.replace(['/', '.', '{', '}'], "").to_lowercase();
+        format!("| {} | | see [`{source}`](#{anchor}) |\n", names.join(", "))
+    });
+    own.map(str::to_owned).chain(links).collect()
+}
+
+fn endpoint(
+    document: &Value,
+    path: &str,
+    methods: &[String],
+    operation: &Value,
+    described: &mut Described,
+) -> String {
     let mut section = format!("\n### `{path}`\n\n{}\n", escape(text(&operation["summary"])));
     writeln!(section, "\n**Methods:** {}. **Access:** {}.", methods.join(", "), access(path, operation))
         .unwrap();
     if let Some(description) = operation["description"].as_str() {
         writeln!(section, "\n{}", escape(description)).unwrap();
     }
-    let rows = parameter_rows(document, operation);
+    let rows = link_shared_rows(&parameter_rows(document, operation), path, described);
     if !rows.is_empty() {
         write!(section, "\n| Parameter | Type | Description |\n|---|---|---|\n{rows}").unwrap();
     }
@@ -96,7 +127,7 @@ fn endpoint(document: &Value, path: &str, methods: &[String], operation: &Value)
 async fn endpoints_reference_is_current() {
     let server = Server::with_all_endpoints().await;
     let document = server.get("/openapi.json").await.json();
-    let mut groups: BTreeMap<&str, String> = BTreeMap::new();
+    let (mut groups, mut described) = (BTreeMap::<&str, String>::new(), Described::new());
     for (path, operations) in document["paths"].as_object().unwrap() {
         let methods: Vec<String> =
             operations.as_object().unwrap().keys().map(|name| name.to_uppercase()).collect();
@@ -104,7 +135,13 @@ async fn endpoints_reference_is_current() {
         let operation = operations.get("get").or_else(|| operations.get("post")).unwrap();
         let is_top_level = path.matches('/').count() == 1 || path.starts_with("/.");
         let group = if is_top_level { "node" } else { text(&operation["tags"][0]) };
-        groups.entry(group).or_default().push_str(&endpoint(&document, path, &methods, operation));
+        groups.entry(group).or_default().push_str(&endpoint(
+            &document,
+            path,
+            &methods,
+            operation,
+            &mut described,
+        ));
     }
     let mut page = INTRODUCTION.to_owned();
     for group in groups.keys() {

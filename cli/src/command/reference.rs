@@ -2,6 +2,8 @@
 //!
 //! The page does not use clap's rendered help, which depends on the terminal width and on environment variables.
 
+use std::collections::BTreeMap;
+
 use clap::builder::PossibleValue;
 use clap::{Arg, Command, CommandFactory as _};
 
@@ -12,7 +14,14 @@ const HEADER: &str = "\
 # Command line
 
 This page lists every `tessera` command with the text of its `--help`. To connect to a cluster or write scripts, start with
-[Administration](../guides/administration.md#command-line). All client commands take the [global options](#global-options).";
+[Administration](../guides/administration.md#command-line). All client commands take the [global options](#global-options).
+Options that several commands share are described at the first of them, and the others link there.";
+
+/// Shared options that take fewer characters than this are repeated, because a link would be no shorter.
+const SHARED_CHARS_MIN: usize = 100;
+
+/// The command at which each option's description first appears.
+type Described = BTreeMap<String, String>;
 
 #[test]
 fn cli_reference_is_current() {
@@ -22,10 +31,10 @@ fn cli_reference_is_current() {
         HEADER.to_owned(),
         index(&root, "tessera"),
         "## Global options".to_owned(),
-        argument_list(&root, Arg::is_global_set),
+        argument_list(&root, Arg::is_global_set, "tessera", &mut Described::new()),
         footer(&root),
     ];
-    add_sections(&mut blocks, &root, "tessera");
+    add_sections(&mut blocks, &root, "tessera", &mut Described::new());
     blocks.retain(|block| !block.is_empty());
     let page = blocks.join("\n\n") + "\n";
     expect_test::expect_file![concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/cli.md")]
@@ -70,7 +79,7 @@ fn links(commands: &[&Command], path: &str) -> String {
 }
 
 /// Adds a section for every command below `parent`.
-fn add_sections(blocks: &mut Vec<String>, parent: &Command, parent_path: &str) {
+fn add_sections(blocks: &mut Vec<String>, parent: &Command, parent_path: &str, described: &mut Described) {
     for command in subcommands(parent) {
         let path = format!("{parent_path} {}", command.get_name());
         let about = command.get_long_about().or_else(|| command.get_about()).unwrap();
@@ -79,10 +88,10 @@ fn add_sections(blocks: &mut Vec<String>, parent: &Command, parent_path: &str) {
             markdown(&with_full_stop(&about.to_string())),
             format!("```text\n{}\n```", command.clone().render_usage()),
             index(command, &path),
-            argument_list(command, |argument| !argument.is_global_set()),
+            argument_list(command, |argument| !argument.is_global_set(), &path, described),
             footer(command),
         ]);
-        add_sections(blocks, command, &path);
+        add_sections(blocks, command, &path, described);
     }
 }
 
@@ -91,11 +100,28 @@ fn footer(command: &Command) -> String {
     text.map(|text| markdown(&text.to_string())).unwrap_or_default()
 }
 
-fn argument_list(command: &Command, include: fn(&Arg) -> bool) -> String {
+fn argument_list(
+    command: &Command,
+    include: fn(&Arg) -> bool,
+    path: &str,
+    described: &mut Described,
+) -> String {
     let mut arguments: Vec<&Arg> =
         command.get_arguments().filter(|argument| include(argument) && !argument.is_hide_set()).collect();
     arguments.sort_by_key(|argument| !argument.is_positional());
-    arguments.into_iter().map(argument_item).collect::<Vec<_>>().join("\n")
+    let mut by_source = BTreeMap::<String, Vec<&Arg>>::new();
+    for argument in arguments.iter().filter(|argument| !argument.is_positional()) {
+        let source = described.entry(argument_item(argument)).or_insert_with(|| path.to_owned());
+        by_source.entry(source.clone()).or_default().push(argument);
+    }
+    let length = |shared: &[&Arg]| shared.iter().map(|argument| argument_item(argument).len()).sum::<usize>();
+    by_source.retain(|source, shared| source != path && length(shared) >= SHARED_CHARS_MIN);
+    arguments.retain(|argument| !by_source.values().flatten().any(|shared| shared == argument));
+    let links = by_source.iter().map(|(source, shared)| {
+        let names: Vec<String> = shared.iter().map(|argument| format!("`{argument}`")).collect();
+        format!("* {}: See [`{source}`](#{}).", names.join(", "), source.replace(' ', "-"))
+    });
+    arguments.into_iter().map(argument_item).chain(links).collect::<Vec<_>>().join("\n")
 }
 
 fn argument_item(argument: &Arg) -> String {
