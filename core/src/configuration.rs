@@ -16,7 +16,7 @@ pub mod web_url;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use self::application::Application;
+use self::application::{Application, USUAL_METHODS};
 use self::radius_client::RadiusClientEntry;
 use crate::message::Providers;
 use crate::policy::condition::realm::RealmCondition;
@@ -24,7 +24,7 @@ use crate::policy::radius_reply::RadiusReply;
 use crate::policy::{PolicyChanges, PolicySet, Scope};
 use crate::record::{
     ApplicationV1, Channel, ConnectionV1, FirstFactor, IndexKey, Key, PolicyV1, ProviderV1, RealmV1, Record,
-    ResolverV1, SinkV1,
+    ResolverV1, SinkV1, TokenType,
 };
 use crate::resolver::resolver_name::{ADMIN_REALM, ResolverRef};
 use crate::settings::Settings;
@@ -90,6 +90,22 @@ impl Configuration {
         let mut records = self.applications.values().map(|application| &application.record);
         self.has_linotp_callers()
             || records.any(|record| !record.is_linotp() && record.first_factor == FirstFactor::Pin)
+    }
+
+    /// Returns the methods that forms offer before "More": those that an application of the realm names, and the usual
+    /// ones that it accepts. Returns `None` if a caller has LinOTP's rules, which accept every method.
+    #[must_use]
+    pub fn main_methods(&self, realm: &str) -> Option<Vec<TokenType>> {
+        let is_here = |one: &&Arc<Application>| one.record.enabled && one.record.realm.as_str() == realm;
+        let applications: Vec<_> = self.applications.values().filter(is_here).collect();
+        let is_main = |method: &TokenType| {
+            let is_usual = USUAL_METHODS.contains(method);
+            (is_usual && applications.is_empty())
+                || applications
+                    .iter()
+                    .any(|one| (is_usual || one.record.methods.is_some()) && one.takes_type(*method))
+        };
+        (!self.has_linotp_callers()).then(|| TokenType::ALL.iter().copied().filter(is_main).collect())
     }
 
     /// Returns `name`, followed by a number if an application has it already.

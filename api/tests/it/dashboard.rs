@@ -112,6 +112,39 @@ async fn pins_are_offered_only_while_a_caller_asks_for_them() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn forms_put_what_no_application_needs_under_more() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    let is_main = async |path: &str, text: &str| {
+        let page = admin.get(path).await.text();
+        let (main, more) = page.split_once(">More</summary>").unwrap_or((&page, ""));
+        assert!(main.contains(text) || more.contains(text), "{path} lacks {text}");
+        main.contains(text)
+    };
+    let new_token =
+        async |method| is_main("/manage/tokens/new?user=alice", &format!("?type={method}&")).await;
+    let leftovers = [
+        ("/manage/applications/vpn?ask=edit", r#"value="motp""#),
+        ("/manage/messages", "LinOTP app"),
+        ("/manage/settings", "LinOTP compatibility"),
+    ];
+    admin.post("/system/setApplication", "name=vpn&type=radius&address=192.0.2.1").await.value();
+    for has_linotp_callers in [true, false] {
+        for (path, text) in leftovers {
+            assert_eq!(is_main(path, text).await, has_linotp_callers, "{path}");
+        }
+        assert!(new_token("totp").await && new_token("sms").await && !new_token("motp").await);
+        server.reject_unknown_callers().await;
+    }
+    admin.post("/system/setApplication", "name=vpn&methods=motp,push").await.value();
+    for (method, expected) in
+        [("motp", true), ("fido2", true), ("totp", false), ("sms", false), ("stock", false)]
+    {
+        assert_eq!(new_token(method).await, expected, "{method}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn provider_health_reflects_the_last_delivery() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;

@@ -28,7 +28,7 @@ pub(crate) use self::form::{
 };
 pub(crate) use self::group_picker::GroupPicker;
 pub(crate) use self::icon::Icon;
-pub(crate) use self::list::{empty_state, table_head};
+pub(crate) use self::list::{empty_state, more, table_head};
 pub(crate) use self::note::{Note, Tone};
 
 pub(crate) use self::status::StatusStyle;

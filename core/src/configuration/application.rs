@@ -7,12 +7,18 @@ use ipnet::IpNet;
 use sha2::{Digest as _, Sha256};
 
 use crate::policy::radius_reply::RadiusReply;
-use crate::record::{ApplicationKind, ApplicationV1, EntryPoint, FirstFactor, OidcClientV1, TokenType};
+use crate::record::{
+    ApplicationKind, ApplicationV1, EntryPoint, FirstFactor, OidcClientV1, SamlServiceV1, TokenType,
+};
 use crate::secret::{SecretText, constant_time_eq};
 use crate::user::ApplicationName;
 
 /// Lets secret scanners recognize a generated key.
 const KEY_PREFIX: &str = "tak.";
+
+/// The methods that a new site chooses from. The others serve particular devices, or sites that come from LinOTP.
+pub const USUAL_METHODS: [TokenType; 6] =
+    [TokenType::Totp, TokenType::Fido2, TokenType::Push, TokenType::Sms, TokenType::Email, TokenType::Tan];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Application {
@@ -50,6 +56,11 @@ impl Application {
     #[must_use]
     pub fn oidc(&self) -> Option<&OidcClientV1> {
         self.web_client().filter(|_| self.record.kind == ApplicationKind::Oidc)
+    }
+
+    #[must_use]
+    pub fn saml(&self) -> Option<(&OidcClientV1, &SamlServiceV1)> {
+        self.web_client().zip(self.record.saml.as_ref())
     }
 
     /// Returns the address that stands for its HTTP callers in a test. A network of all addresses has none.

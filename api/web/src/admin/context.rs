@@ -26,6 +26,8 @@ pub(crate) struct AdminContext {
     pub(crate) zone: Zone,
     /// False if no login asks for a token's PIN.
     pub(crate) uses_token_pins: bool,
+    /// False if no caller has LinOTP's rules, so that pages put what only such callers need under "More".
+    pub(crate) has_linotp_callers: bool,
     /// For how many days a change to a token can be undone.
     pub(crate) undo_days: u32,
     pub(crate) records_last_login: bool,
@@ -79,6 +81,7 @@ impl AdminContext {
             now: admin.now,
             zone: page_request.display_zone(configuration),
             uses_token_pins: configuration.uses_token_pins(),
+            has_linotp_callers: configuration.has_linotp_callers(),
             undo_days: configuration.settings.undo_days(),
             records_last_login: configuration.settings.last_access() != LastAccess::Off,
             has_public_url: configuration.settings.selfservice_base_url().is_some(),
@@ -180,6 +183,7 @@ impl AdminContext {
             now: UnixMillis(0),
             zone: Zone::default(),
             uses_token_pins: true,
+            has_linotp_callers: true,
             undo_days: 0,
             records_last_login: false,
             has_public_url: false,

@@ -11,6 +11,7 @@ use super::form_error::{FormError, error_note};
 use super::layout::{Layout, PortalPage, Viewer};
 use super::pin;
 use super::verify_token::setup_page;
+use crate::components::more;
 use crate::flow::{Flow, oidc_url, with_query};
 use crate::prelude::*;
 
@@ -33,6 +34,19 @@ impl PortalContext {
         };
         ENROLLABLE_TYPES.into_iter().filter(is_offered).collect()
     }
+
+    /// Renders the methods that the user can add, with those that their applications accept first.
+    pub(crate) fn method_menu(&self) -> Html {
+        let is_main = |code: &&str| {
+            let known = self.account.main_types.as_ref().zip(TokenType::find(code));
+            known.is_none_or(|(main, token_type)| main.contains(&token_type))
+        };
+        let (main, others): (Vec<_>, Vec<_>) = self.enrollable_types().into_iter().partition(is_main);
+        html! {
+            (type_list(self.viewer(), &main))
+            @if !others.is_empty() { div.block { (more(self.language, main.is_empty(), &type_list(self.viewer(), &others))) } }
+        }
+    }
 }
 
 /// `GET /selfservice/new`.
@@ -45,7 +59,7 @@ pub(crate) async fn type_picker(call: Call) -> Result<Reply, Failure> {
         msg::portal_choose_how_want_verify
     });
     let title = viewer.say(msg::portal_add_sign_in_method);
-    Ok(portal.page(&call, &PortalPage::new(Layout::Task, title, lead, type_list(viewer, &codes))))
+    Ok(portal.page(&call, &PortalPage::new(Layout::Task, title, lead, portal.method_menu())))
 }
 
 /// `ANY /selfservice/new/{type}`.
@@ -180,7 +194,7 @@ fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static 
     (icon, (viewer.say(name), viewer.say(hint)))
 }
 
-pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Html {
+fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Html {
     html! {
         @if !codes.is_empty() {
             ul.offers.block {

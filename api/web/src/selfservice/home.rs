@@ -6,9 +6,9 @@ use tessera_core::record::SessionStage;
 
 use super::context::{PortalContext, public_page};
 use super::layout::{HOME, Layout, PortalPage, Viewer, helpdesk, invitation_note};
+use super::remembered;
 use super::token::TokenCard;
 use super::verify_token::resume_url;
-use super::{enroll, remembered};
 use crate::prelude::*;
 
 /// Warn when no more than this many recovery codes remain.
@@ -29,7 +29,7 @@ pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
     let body = html! {
         (few_codes_left_warning(viewer, &methods, &types))
         @if methods.is_empty() && portal.account.has_invitation { div.block { (invitation_note(viewer)) } }
-        @if methods.is_empty() { (enroll::type_list(viewer, &types)) } @else {
+        @if methods.is_empty() { (portal.method_menu()) } @else {
             section.block {
                 div.head {
                     h2 { (viewer.say(msg::portal_sign_in_methods)) }

@@ -153,10 +153,10 @@ async fn application_page(
     let is_reachable = |setup: &&PortalContext| {
         (setup.account.stage == SessionStage::Complete && !setup.account.needs_step_up) || has_method(setup)
     };
-    let offers = setup.as_ref().filter(is_reachable).map(|setup| (setup.viewer(), setup.enrollable_types()));
+    let offers = setup.as_ref().filter(is_reachable);
     let has_factors = setup.as_ref().is_some_and(|setup| !setup.account.second_factors.is_empty());
-    let mut content = match offers.filter(|(_, types)| !types.is_empty()) {
-        Some((viewer, types)) => view.setup_offers(login, &enroll::type_list(viewer, &types)),
+    let mut content = match offers.filter(|setup| !setup.enrollable_types().is_empty()) {
+        Some(setup) => view.setup_offers(login, &setup.method_menu()),
         None => view.no_method(&portal.account, has_factors),
     };
     content.body = html! { @if step.minutes_locked.is_some() { div.block { (step.lock_note(portal.viewer())) } } (content.body) };

@@ -75,6 +75,8 @@ pub struct Account {
     pub type_limits: BTreeMap<TokenType, i64>,
     /// The token types that the user may enroll and, where required, activate.
     pub types: Vec<TokenType>,
+    /// The types to offer first. `None` means all of them.
+    pub main_types: Option<Vec<TokenType>>,
     /// The PIN requirements. `None` if the user may not set a PIN or logins do not use one.
     pub pin_rule: Option<PinRule>,
     /// Whether a new passkey needs a token PIN, assuming that other tokens need one.
@@ -191,6 +193,7 @@ impl SelfServiceAction for ShowAccount {
             tokens_max: None,
             type_limits: BTreeMap::new(),
             types: Vec::new(),
+            main_types: None,
             pin_rule: None,
             passkeys_need_pin: false,
             needs_step_up: false,
@@ -253,6 +256,7 @@ impl Account {
         };
         let most_specific = rights::most_specific_actions(cx, target)?;
         self.types = TokenType::ALL.iter().copied().filter(is_offered).collect();
+        self.main_types = cx.view.configuration().main_methods(self.user.realm.as_str());
         self.advertised_actions =
             actions.iter().copied().filter(|name| most_specific.contains(*name)).collect();
         (self.actions, self.values) = (actions, values);

@@ -61,7 +61,7 @@ impl Connection<'_> {
                     }
                 }
                 @if let Some(client) = application.oidc() { (oidc::facts(language, client)) }
-                @if let Some((client, service)) = application.web_client().zip(record.saml.as_ref()) { (saml::facts(language, client, service)) }
+                @if let Some((client, service)) = application.saml() { (saml::facts(language, client, service)) }
                 @for key in keys {
                     dt { (language.say(msg::app_key_id)) }
                     dd {

@@ -98,7 +98,7 @@ fn radius(call: &Call, ctx: &AdminContext) -> Html {
             p.soft.small {
                 @if listeners.is_empty() { (say!(language, app_radius_not_enabled_on_node, node)) }
                 @else { (say!(language, app_node_listens_for_radius, node, listeners = listeners.join(", "))) }
-                @if ctx.may_write() {
+                @if ctx.may_write() && ctx.has_linotp_callers {
                     " " a href={ (LIST_URL) "?ask=client" } { (language.say(msg::app_new_radius_client_with)) }
                 }
             }

@@ -32,7 +32,7 @@ pub(super) fn facts(language: Language, client: &OidcClientV1, service: &SamlSer
 
 pub(super) fn service_settings(language: Language, entry: &ApplicationEntry) -> Html {
     let application = &entry.application;
-    let Some((client, service)) = application.web_client().zip(application.record.saml.as_ref()) else {
+    let Some((client, service)) = application.saml() else {
         return Html::default();
     };
     let is_sent = |attribute: &SamlAttribute| match attribute {

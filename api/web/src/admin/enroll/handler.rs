@@ -66,8 +66,15 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     if !ctx.may_enroll() && !ctx.has_right("admin/assign") {
         return Err(Refusal::NotAllowed(text!(enroll_do_not_permission_enroll)).into());
     }
-    let method = EnrollMethod::parse(call.params.text("type").unwrap_or_default());
     let (login, realm) = owner(call);
+    let configuration = call.shared.node.configuration();
+    // The form for a new owner starts in the default realm.
+    let shown_realm = configuration.settings.default_realm().filter(|_| realm.is_empty());
+    let main_methods = configuration.main_methods(shown_realm.as_ref().map_or(&realm, |name| name.as_str()));
+    let main_methods = main_methods.as_deref();
+    let first = EnrollMethod::ALL.iter().copied().find(|method| method.is_main(main_methods));
+    let method =
+        call.params.text("type").and_then(EnrollMethod::named).or(first).unwrap_or(EnrollMethod::App);
     let contact = Contact::find(call, &ctx, &login, &realm).await?;
     let serial = match call.params.non_empty("serial") {
         Some(sent) => sent.to_owned(),
@@ -84,6 +91,7 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
         target: if method == EnrollMethod::Email { &contact.email } else { &contact.mobile },
         unassigned_serials: &unassigned,
         offers_pin: ctx.uses_token_pins || method == EnrollMethod::PinOnly,
+        main_methods,
         problem,
         needs_public_url: call.params.text("action") == Some("invite") && !ctx.has_public_url,
         ctx: &ctx,

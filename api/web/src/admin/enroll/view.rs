@@ -42,8 +42,21 @@ named_enum! {
 }
 
 impl EnrollMethod {
-    /// How many methods are offered before "More".
-    const COMMON_COUNT: usize = 6;
+    /// Returns true if the method is offered before "More". `main` is the result of `Configuration::main_methods`.
+    pub(crate) fn is_main(self, main: Option<&[TokenType]>) -> bool {
+        let Some(main) = main else {
+            return matches!(
+                self,
+                Self::App | Self::Hardware | Self::Push | Self::Passkey | Self::Sms | Self::RecoveryCodes
+            );
+        };
+        match TokenType::find(self.name()) {
+            Some(token_type) => main.contains(&token_type),
+            None => main
+                .iter()
+                .any(|method| matches!(method, TokenType::Totp | TokenType::Hmac | TokenType::Yubikey)),
+        }
+    }
 
     const fn label(self) -> Label {
         match self {
@@ -91,6 +104,7 @@ pub(crate) struct EnrollForm<'a> {
     /// The owner's phone number or email address.
     pub(crate) target: &'a str,
     pub(crate) offers_pin: bool,
+    pub(crate) main_methods: Option<&'a [TokenType]>,
     pub(crate) unassigned_serials: &'a [String],
     pub(crate) problem: Option<&'a str>,
     /// Whether a link was requested although the public URL is not set.
@@ -103,7 +117,8 @@ impl EnrollForm<'_> {
     }
 
     pub(crate) fn render(&self) -> Html {
-        let (common, others) = EnrollMethod::ALL.split_at(EnrollMethod::COMMON_COUNT);
+        let (common, others): (Vec<EnrollMethod>, Vec<_>) =
+            EnrollMethod::ALL.iter().partition(|method| method.is_main(self.main_methods));
         let title = match self.name {
             "" => self.ctx.say(msg::common_new_token).to_owned(),
             name => say!(self.ctx.language, enroll_new_token_for_name, name),

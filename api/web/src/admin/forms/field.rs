@@ -3,6 +3,7 @@
 use tessera_core::configuration::fields::FieldType;
 
 use crate::components::checkbox;
+use crate::components::more;
 use crate::prelude::*;
 
 /// The action that shows the form again with another row in its [`Control::List`].
@@ -28,7 +29,8 @@ pub(crate) enum Control<'a> {
     Checkbox,
     /// Values with their labels. A stored value that is not among them is added.
     Choice(Vec<(&'a str, &'a str)>),
-    Checkboxes(Vec<(&'a str, &'a str)>),
+    /// Values with their labels, and further ones that appear under "More" in this language.
+    Checkboxes(Vec<(&'a str, &'a str)>, Option<(Language, Vec<(&'a str, &'a str)>)>),
     /// An input for each value, and a button with this text that adds one.
     List(&'a str),
 }
@@ -242,9 +244,15 @@ impl<'a> Shown<'a> {
                     @for (option, text) in options { option value=(option) selected[*option == value] { (text) } }
                     @if !value.is_empty() && options.iter().all(|(option, _)| *option != value) { option selected { (value) } }
                 },
-                Control::Checkboxes(options) => div.pair {
+                Control::Checkboxes(options, further) => {
+                    @let boxes = |options: &[(&str, &str)]| html! {
+                        div.pair { @for (option, text) in options { (checkbox(&format!("{name}[]"), option, self.values.contains(option), text)) } }
+                    };
                     (hidden_input(&format!("{name}[]"), ""))
-                    @for (option, text) in options { (checkbox(&format!("{name}[]"), option, self.values.contains(option), text)) }
+                    (boxes(options))
+                    @if let Some((language, options)) = further {
+                        (more(*language, options.iter().any(|(option, _)| self.values.contains(option)), &boxes(options)))
+                    }
                 },
                 Control::List(_) => @for (index, value) in self.values.iter().chain(&[""]).enumerate() {
                     input.input name={ (name) "[]" } id=[(index == 0).then_some(name)] value=(value) list=[list] aria-labelledby={ (name) "-label" }

@@ -9,6 +9,7 @@ use tessera_core::record::InvitationOptionsV1;
 use super::view::{method_name, parent_links};
 use crate::admin::context::AdminContext;
 use crate::admin::user_list::{filter_query, group_input, group_suggestions, list_url, resolver_warnings};
+use crate::components::more;
 use crate::prelude::*;
 
 pub(super) const OFFERED_TYPES: [TokenType; 5] =
@@ -54,7 +55,7 @@ pub(super) struct InvitationForm<'a> {
     pub(super) methods: &'a [Method],
     pub(super) options: InvitationOptionsV1,
     pub(super) has_email_provider: bool,
-    pub(super) has_linotp_callers: bool,
+    pub(super) main_methods: Option<&'a [TokenType]>,
     pub(super) problem: Option<&'a str>,
     pub(super) ctx: &'a AdminContext,
 }
@@ -165,14 +166,29 @@ impl InvitationForm<'_> {
             field(name, label, help, None, &input)
         };
         let options = self.options;
-        let types = html! {
-            select.input name="type" id="type" required {
-                @for method in self.methods {
-                    @let (token_type, is_unavailable) = (&method.token_type, method.is_unavailable());
-                    option value=(token_type.name()) disabled[is_unavailable] selected[!is_unavailable && *token_type == options.token_type] {
-                        (method_name(language, *token_type))
+        let (main, others): (Vec<_>, Vec<_>) = self
+            .methods
+            .iter()
+            .partition(|method| self.main_methods.is_none_or(|main| main.contains(&method.token_type)));
+        let choices = |methods: &[&Method]| {
+            html! {
+                @for method in methods {
+                    @let (token_type, is_unavailable) = (method.token_type, method.is_unavailable());
+                    option value=(token_type.name()) disabled[is_unavailable] selected[!is_unavailable && token_type == options.token_type] {
+                        (method_name(language, token_type))
                     }
                 }
+            }
+        };
+        let remarks = |methods: &[&Method]| {
+            html! {
+                @for remark in methods.iter().filter_map(|method| method.remark(language)) { p.soft.small { (remark) } }
+            }
+        };
+        let types = html! {
+            select.input name="type" id="type" required {
+                (choices(&main))
+                @if !others.is_empty() { optgroup label=(language.say(msg::common_more)) { (choices(&others)) } }
             }
         };
         html! {
@@ -181,7 +197,8 @@ impl InvitationForm<'_> {
                 (field("type", language.say(msg::common_method), "", None, &types))
                 (number("valid_days", language.say(msg::invitation_link_lifetime_in_days), "", [options.valid_days, 1, VALID_DAYS_MAX]))
             }
-            @for remark in self.methods.iter().filter_map(|method| method.remark(language)) { p.soft.small { (remark) } }
+            (remarks(&main))
+            @if others.iter().any(|method| method.remark(language).is_some()) { (more(language, false, &remarks(&others))) }
             div.pair {
                 (number("reminders", language.say(msg::invitation_reminders),
                     language.say(msg::invitation_sent_only_while_link), [options.reminders, 0, REMINDERS_MAX]))
@@ -189,7 +206,7 @@ impl InvitationForm<'_> {
             }
             (number("rate", language.say(msg::invitation_emails_per_minute),
                 language.say(msg::invitation_stay_below_mail_servers), [options.emails_per_minute, 1, EMAILS_PER_MINUTE_MAX]))
-            @if self.has_linotp_callers {
+            @if self.ctx.has_linotp_callers {
                 p.soft { (language.say(msg::invitation_at_applications_with_linotps)) }
             }
             div.buttons {

@@ -112,6 +112,7 @@ pub(crate) async fn new(mut call: Call) -> Result<Reply, Failure> {
     };
     let recipients = call.run_as_action(user_status::AUDIT_ACTION, request).await?;
     let methods = check_methods(&call, permitted_types(&ctx, &realm), recipients.rows.first()).await?;
+    let main_methods = configuration.main_methods(realm.as_str());
     let form = InvitationForm {
         filter: &filter,
         realms: &realms,
@@ -119,7 +120,7 @@ pub(crate) async fn new(mut call: Call) -> Result<Reply, Failure> {
         methods: &methods,
         options,
         has_email_provider: !configuration.providers_of(Channel::Email).names.is_empty(),
-        has_linotp_callers: configuration.has_linotp_callers(),
+        main_methods: main_methods.as_deref(),
         problem: problem.as_deref(),
         ctx: &ctx,
     };

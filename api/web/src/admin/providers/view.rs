@@ -8,6 +8,7 @@ use tessera_core::record::Channel;
 use super::fields::{channel_label, class_label, fields_of, icon, purpose};
 use crate::admin::context::AdminContext;
 use crate::components::item_url::item_url;
+use crate::components::more;
 use crate::prelude::*;
 
 pub(crate) fn url(channel: Channel, name: &str) -> String {
@@ -19,7 +20,12 @@ pub(crate) fn render(ctx: &AdminContext, providers: &[ListedProvider]) -> Html {
         div.work.person {
             div.head { h1 { (ctx.say(msg::common_messages)) } }
             p.soft { (ctx.say(msg::provider_providers_deliver_codes_for)) }
-            @for channel in Channel::ALL { (section(ctx, providers, channel)) }
+            @for channel in Channel::ALL {
+                // Only LinOTP's app needs a push provider.
+                @if channel != Channel::Push || ctx.has_linotp_callers || providers.iter().any(|row| row.channel == channel) {
+                    (section(ctx, providers, channel))
+                } @else { (more(ctx.language, false, &section(ctx, providers, channel))) }
+            }
         }
     }
 }

@@ -193,6 +193,7 @@ async fn render_page(
         problems,
         local_time: &format!("{:02}:{:02}", now.hour, now.minute),
         may_write: ctx.may_write(),
+        has_linotp_callers: ctx.has_linotp_callers,
         editor,
     };
     if let ([only], false) = (page.matching_keys().as_slice(), call.page_request.is_fragment) {

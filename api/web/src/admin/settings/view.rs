@@ -11,6 +11,7 @@ use tessera_core::time::time_zone::Zone;
 
 use crate::admin::forms::{Control, Editor, Field};
 use crate::admin::tokens::view::search;
+use crate::components::more;
 use crate::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,6 +100,7 @@ pub(crate) struct SettingsPage<'a> {
     /// The current time in the configured zone, as `HH:MM`.
     pub(crate) local_time: &'a str,
     pub(crate) may_write: bool,
+    pub(crate) has_linotp_callers: bool,
     pub(crate) editor: &'a Editor,
 }
 
@@ -122,9 +124,7 @@ impl SettingsPage<'_> {
                     (self.editor.form(Tab::Settings.url(), "", &self.fields(language)))
                     (self.table_of_contents(language))
                 }
-                p.small {
-                    a href=(Tab::Subscription.url()) { (language.say(msg::settings_subscription_from_linotp_installation)) }
-                }
+                @if self.has_linotp_callers { (subscription_link(language)) }
             }
         }
     }
@@ -198,8 +198,25 @@ impl SettingsPage<'_> {
     fn table_of_contents(&self, language: Language) -> Html {
         html! {
             nav.contents aria-label=(language.say(msg::settings_on_page)) {
-                @for (group, _) in self.groups { a href={ "#" (group.id) } { (language.say(group.name)) } }
+                @for (group, _) in self.groups.iter().filter(|(group, _)| self.is_main(group)) { a href={ "#" (group.id) } { (language.say(group.name)) } }
                 a href="#others" { (language.say(msg::settings_other_settings)) }
+            }
+        }
+    }
+
+    fn is_main(&self, group: &Group) -> bool {
+        self.has_linotp_callers || group.id != "linotp"
+    }
+
+    fn section(&self, language: Language, group: &Group, rows: &[Row]) -> Html {
+        html! {
+            section #(group.id) {
+                h2 { (language.say(group.name)) }
+                @if !language.say(group.description).is_empty() { p.soft { (language.say(group.description)) } }
+                @if group.id == "time" {
+                    p.soft { (say!(language, settings_current_time_in_zone, local_time = self.local_time)) }
+                }
+                @for row in rows { (row.render(self.editor, self.problem(&row.key))) }
             }
         }
     }
@@ -208,13 +225,10 @@ impl SettingsPage<'_> {
         html! {
             fieldset disabled[!self.may_write] {
                 @for (group, rows) in self.groups {
-                    section #(group.id) {
-                        h2 { (language.say(group.name)) }
-                        @if !language.say(group.description).is_empty() { p.soft { (language.say(group.description)) } }
-                        @if group.id == "time" {
-                            p.soft { (say!(language, settings_current_time_in_zone, local_time = self.local_time)) }
-                        }
-                        @for row in rows { (row.render(self.editor, self.problem(&row.key))) }
+                    @let section = self.section(language, group, rows);
+                    @if self.is_main(group) { (section) } @else {
+                        @let is_open = rows.iter().any(|row| row.is_changed || self.problem(&row.key).is_some());
+                        (more(language, is_open, &html! { (section) (subscription_link(language)) }))
                     }
                 }
                 (self.custom_section(language))
@@ -254,6 +268,12 @@ impl SettingsPage<'_> {
                 }
             }
         }
+    }
+}
+
+fn subscription_link(language: Language) -> Html {
+    html! {
+        p.small { a href=(Tab::Subscription.url()) { (language.say(msg::settings_subscription_from_linotp_installation)) } }
     }
 }
 

@@ -33,7 +33,7 @@ fn fields<'a>(language: Language, token: &'a TokenRow, realms: &[&'a RealmName])
     let own = token.realms.iter().map(RealmName::as_str);
     let choices: BTreeMap<_, _> =
         realms.iter().map(|realm| realm.as_str()).chain(own.clone()).map(|name| (name, name)).collect();
-    let checkboxes = Control::Checkboxes(Vec::from_iter(choices));
+    let checkboxes = Control::Checkboxes(Vec::from_iter(choices), None);
     let [starts, ends] = row::validity(token);
     let main = [
         Some(field("description", msg::common_description, Control::Text, &token.description)),

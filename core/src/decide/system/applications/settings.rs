@@ -116,7 +116,7 @@ pub fn describe(application: &Application) -> SetApplication {
         ..OidcChange::default()
     });
     let claims = claims.unwrap_or_default();
-    let saml = application.web_client().zip(record.saml.as_ref()).map(|(client, service)| SamlChange {
+    let saml = application.saml().map(|(client, service)| SamlChange {
         entity_id: Some(service.entity_id.to_string()),
         acs_urls: Some(texts(&client.redirect_uris)),
         metadata: None,
@@ -205,16 +205,14 @@ pub fn to_reply(entry: &ApplicationEntry, warnings: &[ApplicationWarning]) -> pr
             claim_groups: client.options.claimed_groups.as_ref().map(names),
             claim_email: !client.options.omits_email,
         }),
-        saml: entry.application.web_client().zip(record.saml.as_ref()).map(|(client, service)| {
-            proto::ApplicationSaml {
-                entity_id: service.entity_id.to_string(),
-                acs_urls: texts(&client.redirect_uris),
-                name_id: service.name_id.name().to_owned(),
-                attributes: service.renamings(),
-                claim_groups: client.options.claimed_groups.as_ref().map(names),
-                claim_email: !client.options.omits_email,
-                provider: entry.issuer.as_ref().map(|url| provider(url, entry.application.name.as_str())),
-            }
+        saml: entry.application.saml().map(|(client, service)| proto::ApplicationSaml {
+            entity_id: service.entity_id.to_string(),
+            acs_urls: texts(&client.redirect_uris),
+            name_id: service.name_id.name().to_owned(),
+            attributes: service.renamings(),
+            claim_groups: client.options.claimed_groups.as_ref().map(names),
+            claim_email: !client.options.omits_email,
+            provider: entry.issuer.as_ref().map(|url| provider(url, entry.application.name.as_str())),
         }),
         keys: keys
             .map(|key| proto::ApplicationKey { id: key_id(key), created: key.created_at.seconds() })

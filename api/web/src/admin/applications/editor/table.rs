@@ -2,7 +2,7 @@
 
 use tessera_api_ops::applications::{claimed_groups_text, group_reference, replies_text};
 use tessera_core::configuration::Configuration;
-use tessera_core::configuration::application::{can_carry, is_second_factor};
+use tessera_core::configuration::application::{USUAL_METHODS, can_carry, is_second_factor};
 use tessera_core::decide::system::applications::ApplicationEntry;
 use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, OidcClientV1, OidcOptionsV1};
 use tessera_core::resolver::resolver_name::ADMIN_REALM;
@@ -148,9 +148,17 @@ impl<'a> Table<'a> {
         // The stored methods come first, so that saving keeps their order.
         let is_offered = |method: &&TokenType| can_carry(self.kind(), **method) && is_second_factor(**method);
         let others = TokenType::ALL.iter().filter(is_offered).filter(|method| !stored.contains(method));
-        let options =
-            stored.iter().chain(others).map(|method| (method.name(), type_label(self.language, *method)));
-        let field = Field::new("methods", "", Checkboxes(options.collect()))
+        let (main, further): (Vec<_>, Vec<_>) = stored.iter().chain(others).partition(|method| {
+            // Hardware tokens are usual too, but nobody enrolls them by their type.
+            let is_usual =
+                USUAL_METHODS.contains(method) || matches!(method, TokenType::Hmac | TokenType::Yubikey);
+            is_usual || stored.contains(method) || self.configuration.has_linotp_callers()
+        });
+        let options = |methods: Vec<&TokenType>| {
+            methods.into_iter().map(|method| (method.name(), type_label(self.language, *method))).collect()
+        };
+        let further = (!further.is_empty()).then(|| (self.language, options(further)));
+        let field = Field::new("methods", "", Checkboxes(options(main), further))
             .values(stored.iter().map(|method| method.name()))
             .help(say(msg::app_if_select_none_every));
         let title = say(msg::app_allow_only_certain_methods);
