@@ -17,7 +17,7 @@ from harness.wait import wait_for
 pytestmark = pytest.mark.servers
 
 DUO, VPN, PASSWORD, USERS = "192.0.2.50", "192.0.2.10", "correct-horse", 30
-# A passcode is answered at once. Any other input stands for a push, which `user0` declines and the others approve after 45 seconds.
+# A passcode is answered at once. Any other input stands for a push, which takes 45 seconds. Only `user0` declines.
 CONFIG = """
 libdir = /usr/lib/freeradius
 run_dir = FOLDER

@@ -1,7 +1,7 @@
 """Follows the guide for Windows logon, and replays the requests of privacyIDEA's credential provider.
 
-The requests and the reading of their replies follow `CCredential::Connect`, `PrivacyIDEA.cpp`, `JsonParser.cpp` and `PIResponse.cpp`
-in the provider's repository. Nothing here runs on Windows.
+The requests and the reading of their replies follow `CCredential::Connect`, `PrivacyIDEA.cpp`, `JsonParser.cpp` and
+`PIResponse.cpp` in the provider's repository. Nothing here runs on Windows.
 """
 
 import itertools
@@ -45,7 +45,7 @@ class Logon:
         return json.loads(client.send(method, path + endpoint, fields, headers)[1])
 
     def enter(self, text):
-        """Sends no domain, and repeats the last transaction ID that it has seen. Returns true if Windows may log the user on."""
+        """Sends no domain, and repeats the last transaction ID. Returns true if Windows may log the user on."""
         transaction = {"transaction_id": self.transaction} if self.transaction else {}
         reply = self.send("POST", "/validate/check", {"pass": text, **transaction, "user": self.user})
         self.challenges = reply["detail"].get("multi_challenge", [])
