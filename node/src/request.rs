@@ -63,6 +63,9 @@ pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
 pub(crate) const CONCURRENT_REQUESTS: RangeInclusive<usize> = 64..=2048;
 /// A commit may run this far past the request's deadline, so that one that starts late can still succeed.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
+/// After this long, an administrator's request runs without its turn. A login that waits a minute for another server must
+/// not keep its user from being blocked.
+const ADMINISTRATOR_QUEUE_TIME: Duration = Duration::from_secs(1);
 /// Polling interval while a request waits for an earlier attempt or a conversion to finish.
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
@@ -271,7 +274,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
     ) -> Result<(RunOutput<S::State>, Vec<Effect>), RunError> {
         let mut progress = RequestState::new(sender, job.arrived, job.timeout(self.request_timeout));
         let deadline = progress.deadline;
-        let (mut queues, mut permit) = self.admit(job.request.queue_key(), &mut progress).await?;
+        let (mut queues, mut permit) = self.admit(job.request.queue_key(), caller, &mut progress).await?;
         let mut state = if job.meta.needs_read_barrier {
             Box::pin(self.latest_state(deadline)).await?
         } else {
@@ -340,6 +343,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
     async fn admit(
         &self,
         queue: Option<String>,
+        caller: &Caller,
         progress: &mut RequestState,
     ) -> Result<(HeldQueues<'_>, Permit), RunError> {
         if Instant::now() > progress.latest_start() {
@@ -350,9 +354,15 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             .map_err(|_| RunError::Unavailable)?;
         let mut turn = None;
         if let Some(name) = queue {
-            // A request that would get its turn too late for a lookup is busy, and must not blame the resolver.
-            let entered = lazy_timeout_at(progress.latest_start(), pin!(self.user_queues.enter(&name))).await;
-            turn = Some(entered.map_err(|_| RunError::Busy(Cause::Contention))?);
+            let entering = pin!(self.user_queues.enter(&name));
+            if caller.administrator.is_some() {
+                let limit = progress.latest_start().min(Instant::now() + ADMINISTRATOR_QUEUE_TIME);
+                turn = lazy_timeout_at(limit, entering).await.ok();
+            } else {
+                // A request that would get its turn too late for a lookup is busy, and must not blame the resolver.
+                let entered = lazy_timeout_at(progress.latest_start(), entering).await;
+                turn = Some(entered.map_err(|_| RunError::Busy(Cause::Contention))?);
+            }
         }
         let permit = self
             .gate
