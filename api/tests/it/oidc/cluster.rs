@@ -40,7 +40,7 @@ async fn every_step_runs_on_another_node(site: &Site<'_>) {
 }
 
 async fn every_step_of_saml_runs_on_another_node(site: &Site<'_>) {
-    saml::add(site, "").await;
+    saml::add(site, "name_id=login").await;
     for first in 0..3 {
         let mut browser = site.browser();
         browser.requests = first;

@@ -75,10 +75,10 @@ pub(super) async fn sign_in(site: &Site<'_>, browser: &mut Browser<'_>, url: &st
 }
 
 async fn a_response_answers_its_request_and_tells_only_what_was_chosen(site: &Site<'_>) {
-    add(site, "name_id=login").await;
+    add(site, "").await;
     let mut browser = site.browser();
     let response = sign_in(site, &mut browser, &request(""), "alice").await;
-    assert_eq!(response.text("saml:NameID"), ["alice"]);
+    assert_ne!(response.text("saml:NameID"), ["alice"], "the next holder of the login would inherit the account");
     assert_eq!(response.text("saml:Audience"), ["urn:vpn"]);
     assert_eq!(response.text("saml:AuthnContextClassRef"), [MULTI_FACTOR]);
     assert_eq!(response.attribute_names(), ["username", "name", "given_name", "family_name"]);
