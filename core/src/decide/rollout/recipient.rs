@@ -15,6 +15,7 @@ use crate::decide::rights::protected_owners;
 use crate::decide::stored::sessions::{self, SessionKind};
 use crate::decide::stored::tokens::remove_token;
 use crate::decide::tokens::enrollment_link::prepare_token;
+use crate::decide::user_status::is_open_link;
 use crate::message::OutgoingMessage;
 use crate::record::{InvitationFailure, InvitationJobV1, JobPhase, RecipientV1, SessionStage, SessionV1};
 use crate::secret::hmac_sha256;
@@ -62,7 +63,7 @@ pub(super) fn prepare(
     }
     let secret = link_secret(cx, job, &user.owner)?;
     if recipient.serial.is_none() {
-        if has_link(cx, &user) {
+        if has_link(cx, &user)? {
             return Ok(Preparation::Skip);
         }
         recipient.serial = match create_link(cx, job, &user, &secret) {
@@ -118,13 +119,15 @@ fn link_secret(cx: &Context<'_>, job: &InvitationJobV1, owner: &Owner) -> Result
     Ok(SecretText::new(HEXLOWER.encode(&hmac_sha256(&key, &[owner.key_text().as_bytes()]))))
 }
 
-fn has_link(cx: &mut Context<'_>, user: &KnownUser) -> bool {
-    let mut all = user.owners().flat_map(|owner| sessions::list_by_owner(cx, owner));
-    all.any(|(_, session)| {
-        session.stage == SessionStage::Invited
-            && session.confirmed_at.is_none()
-            && session.realm == user.realm
-    })
+fn has_link(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    for owner in user.owners() {
+        for (_, session) in sessions::list_by_owner(cx, owner) {
+            if session.realm == user.realm && is_open_link(cx, &session)? {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 pub(super) fn token_request(method: TokenType) -> Init {

@@ -8,6 +8,7 @@ use super::invitations::{
 use super::sending::{Batch, Delivery, PrepareBatch, RecordDeliveries, due_jobs};
 use super::user_list::{CountCoverage, ListUserStatus, UserFilter};
 use crate::decide::directory::user::UserParams;
+use crate::decide::enrollment::pending::INVITED_BY_PREFIX;
 use crate::decide::fixtures::{add_policy, add_token, as_root, token_exists};
 use crate::decide::selfservice::enroll::FollowLink;
 use crate::decide::selfservice::session::{InSession, SessionCredential};
@@ -17,6 +18,7 @@ use crate::decide::tokens::enrollment_link::Invite;
 use crate::decide::user_status::UserStatus::{self, Disabled, Enrolled, Invited, Locked, NotEnrolled};
 use crate::decision::Refusal;
 use crate::message::template::Content;
+use crate::record::token_info;
 use crate::record::{Channel, InvitationFailure, InvitationOptionsV1, JobPhase, Key, ProviderV1, Record};
 use crate::secret::Purpose;
 use crate::state::txn::Outcome;
@@ -301,6 +303,18 @@ fn users_who_got_a_token_or_link_in_the_meantime_are_skipped() {
         .unwrap();
     assert_eq!(site.send_after(0), []);
     assert_eq!(site.details().job.progress.skipped, 2);
+}
+
+#[test]
+fn a_link_whose_sender_is_gone_is_replaced() {
+    let mut site = Site::with_started_job(600);
+    let invite =
+        Invite { token: Init { user: UserParams::login("bob"), ..Init::default() }, send_email: false };
+    let serial = site.0.run(&invite).unwrap().serial;
+    site.0.change_token(serial.as_str(), |token| {
+        token_info::set_text(&mut token.info, &format!("{INVITED_BY_PREFIX}_key"), "revoked");
+    });
+    assert_eq!(site.send_after(0).len(), 2);
 }
 
 #[test]
