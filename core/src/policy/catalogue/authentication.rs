@@ -84,8 +84,8 @@ actions! { DEFINITIONS in Authentication;
     /// Without the action, an application rejects a password alone, even if the other server has accepted it. The action
     /// has no effect on the `forward_server` of another policy, or on a sign-in in the browser.
     ///
-    /// A login waits 60 seconds for the server, unless this policy also has `forward_timeout`. Users can append a code or a
-    /// method after a comma, as in `password,123456` or `password,phone`. Tessera sends the two fields of OpenVPN's static
+    /// A login waits 60 seconds for the server, unless this policy also has `forward_timeout`. A code or a method must follow
+    /// the password after a comma, as in `password,123456` or `password,phone`. Tessera sends the two fields of OpenVPN's static
     /// challenge in the same form.
     FORWARD_PUSH: bool = "forward_push";
     /// When `forward_server` accepts a login, the user's token in Tessera is updated to match, so that Tessera can take

@@ -117,8 +117,8 @@ fn readings<'t>(
         let split = token.token_type.rules().split(&token, OtpPinMode::TokenPin, prepends, text);
         splits.extend(OtpFormat::for_token(&token).map(|format| (split, format)));
     }
-    // The other server may have a token that is unknown here.
-    for format in OtpFormat::TYPED_FORMATS.into_iter().filter(|_| copy.is_none()) {
+    // The other server may have a token that is unknown here. With a push, digits without a comma belong to the password.
+    for format in OtpFormat::TYPED_FORMATS.into_iter().filter(|_| copy.is_none() && !pushes) {
         splits.push((PinOtpSplit::by_digits(text, format.length(), prepends), format));
     }
     splits.retain(|(split, format)| copy.is_some() || format.matches(split.otp));

@@ -218,14 +218,16 @@ fn a_service_that_pushes_gets_the_right_password_with_any_answer() {
     let mut site = site();
     application(site.policy(policy_with_action(DUO)), "vpn", |_| ());
     let yubikey = format!(",{}", "cb".repeat(22));
-    for answer in ["", ",push", ",Phone2", ",123456", ",123456789", "123456", &yubikey] {
+    for answer in ["", ",push", ",Phone2", ",123456", ",123456789", &yubikey] {
         let (right, wrong) = (format!("pw-eva{answer}"), format!("wrong{answer}"));
         let sent = forwarded(&mut site, EntryPoint::Validate, request("eva", &right));
         assert_eq!((sent.pass.expose(), sent.timeout_seconds), (right.as_str(), Some(60)));
         assert!(site.passes_any_server("eva", &right) && !site.passes_any_server("eva", &wrong), "{answer}");
         assert!(!site.with_old_server(|_| false, |site| site.verdict("eva", &right).accepted()), "{answer}");
     }
-    assert!(!site.passes_any_server("eva", "pw-eva,anything") && !site.passes_any_server("eva", ",push"));
+    for input in ["pw-eva,anything", ",push", "pw-eva123456"] {
+        assert!(!site.passes_any_server("eva", input), "{input}");
+    }
     assert!(!site.passes_any_server("hans", PASSWORD), "he has a token here");
 }
 
