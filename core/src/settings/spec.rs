@@ -43,6 +43,8 @@ pub struct Spec {
     pub safe: Option<&'static str>,
     /// Whether another value can delete data. Pruning and rollbacks leave such a setting alone.
     pub(crate) is_retention: bool,
+    /// Whether only callers with LinOTP's rules, or LinOTP's own token types, need the setting.
+    pub is_for_linotp: bool,
     is_clamped: bool,
     /// Empty if the form has no field for the setting.
     pub name: Label,
@@ -61,6 +63,7 @@ pub(super) const fn row(key: &'static str, value_type: ValueType, default: &'sta
         alias: None,
         safe: Some(default),
         is_retention: false,
+        is_for_linotp: false,
         is_clamped: false,
         name: Label::EMPTY,
         help: Label::EMPTY,
@@ -109,6 +112,10 @@ impl Spec {
 
     pub(super) const fn retention(self) -> Self {
         Self { is_retention: true, ..self }
+    }
+
+    pub(super) const fn for_linotp(self) -> Self {
+        Self { is_for_linotp: true, ..self }
     }
 
     pub(super) const fn no_fallback(self) -> Self {

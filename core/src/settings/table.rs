@@ -75,7 +75,7 @@ pub fn all() -> impl Iterator<Item = &'static Spec> + Clone {
 table! {
     // Changing how a stored value of the first two is read would lock users out.
     "logins", msg::common_authentication, Label::EMPTY {
-        row("PrependPin", SWITCH, "True").listed().alias("", "False").if_invalid("False")
+        row("PrependPin", SWITCH, "True").for_linotp().listed().alias("", "False").if_invalid("False")
             .label(msg::setting_pin_before_code).help(msg::setting_if_off_pin_entered) => prepends_pin: bool;
         /// A user whose full login is `alice@corp.example` takes precedence over `alice`, unless the domain is the realm's own
         /// name and the request has no realm. The name then means `alice`, or is rejected as ambiguous if the other user is in
@@ -87,7 +87,7 @@ table! {
         /// names are never split. Administrators can sign in as `name@realm`. If a user's `username` has several values, policies
         /// match each of them, except for administrators' permissions. A login by serial alone follows the owner's policies, and
         /// in privacyIDEA's plugins only a challenged token can answer.
-        row(user_lookup::PRIVACYIDEA_NAMES, SWITCH, "False")
+        row(user_lookup::PRIVACYIDEA_NAMES, SWITCH, "False").for_linotp()
             .label(msg::setting_read_usernames_like_privacyidea).help(msg::setting_migration_from_privacyidea_or)
             => has_privacyidea_names: bool;
         row("AutoResync", SWITCH, "False")
@@ -99,15 +99,15 @@ table! {
         row("token.last_access", formats::LAST_ACCESS, "True")
             .label(msg::setting_record_each_tokens_last).help(msg::setting_adds_column_token_list).input(PRECISIONS)
             => last_access_format: &str;
-        row("PassOnUserNoToken", Switch(True), "False")
+        row("PassOnUserNoToken", Switch(True), "False").for_linotp()
             .label(msg::setting_accept_users_without_token).help(msg::setting_any_input_accepted_limit)
             => allows_users_without_token: bool;
         /// A name with an unrecognized domain or realm is not accepted if any realm has that user, with or without the domain.
         /// However, `alice@lab` is accepted if the realm `lab` has no `alice`, so assign a realm to clients that ignore the
         /// domain.
-        row("PassOnUserNotFound", Switch(True), "False")
+        row("PassOnUserNotFound", Switch(True), "False").for_linotp()
             .label(msg::setting_accept_unknown_users).help(msg::setting_any_input_accepted_for) => accepts_unknown_users: bool;
-        row("allowSamlAttributes", Switch(ExactlyTrue), "False")
+        row("allowSamlAttributes", Switch(ExactlyTrue), "False").for_linotp()
             .label(msg::setting_return_saml_attributes).help(msg::setting_saml_servers_receive_users) => returns_saml_attributes: bool;
     }
 
@@ -148,7 +148,7 @@ table! {
         row("security.max_open_challenges", USER_LIMIT, "10").clamped()
             .label(msg::setting_maximum_open_challenges).help(msg::setting_per_user_at_limit) => open_challenges_max: usize;
         /// Applies to `qr` and `push` tokens.
-        row("security.pairing_time", DURATION, "3600").alias("0", "3600")
+        row("security.pairing_time", DURATION, "3600").for_linotp().alias("0", "3600")
             .label(msg::setting_pairing_timeout_for_linotp) => pairing_timeout_seconds: u64;
     }
 
@@ -204,13 +204,13 @@ table! {
             .label(msg::setting_email_challenge_lifetime_seconds).help(msg::setting_leave_empty_use_general);
         row("SmsChallengeValidityTime", POSITIVE, "")
             .label(msg::setting_sms_challenge_lifetime_seconds).help(msg::setting_leave_empty_use_general);
-        row("Ocra2ChallengeValidityTime", POSITIVE, "")
+        row("Ocra2ChallengeValidityTime", POSITIVE, "").for_linotp()
             .label(msg::setting_ocra2_challenge_lifetime_seconds).help(msg::setting_leave_empty_use_general);
-        row("Ocra2MaxChallengeRequests", COUNT, "3")
+        row("Ocra2MaxChallengeRequests", COUNT, "3").for_linotp()
             .label(msg::setting_failed_attempts_per_ocra2).help(msg::setting_once_limit_exceeded_new) => ocra_wrong_answers_max: u32;
-        type_validity("QRChallengeValidityTime", "150").label(msg::setting_qr_challenge_lifetime_seconds);
-        row("QRMaxChallenges", COUNT, "4").listed().label(msg::setting_failed_attempts_per_qr) => qr_wrong_answers_max: u32;
-        row("QRTokenOtpLen", Number(6, 12), "8").listed().label(msg::setting_qr_token_code_length) => qr_digits: u32;
+        type_validity("QRChallengeValidityTime", "150").for_linotp().label(msg::setting_qr_challenge_lifetime_seconds);
+        row("QRMaxChallenges", COUNT, "4").for_linotp().listed().label(msg::setting_failed_attempts_per_qr) => qr_wrong_answers_max: u32;
+        row("QRTokenOtpLen", Number(6, 12), "8").for_linotp().listed().label(msg::setting_qr_token_code_length) => qr_digits: u32;
         type_validity("PushChallengeValidityTime", "150").label(msg::setting_push_challenge_lifetime_seconds);
         row("PushMaxChallenges", COUNT, "4").listed()
             .label(msg::setting_failed_attempts_per_push) => push_wrong_answers_max: u32;
@@ -222,7 +222,7 @@ table! {
         row("EmailBlockingTimeout", COUNT, "120").listed()
             .label(msg::setting_email_resend_delay_seconds) => email_cooldown_seconds: u32;
         row("VoiceBlockingTimeout", COUNT, "60").label(msg::setting_voice_call_retry_delay) => voice_cooldown_seconds: u32;
-        row("TransactionIdLength", Number(12, 17), "17")
+        row("TransactionIdLength", Number(12, 17), "17").for_linotp()
             .label(msg::setting_transaction_id_length).help(msg::setting_reduce_only_for_legacy) => transaction_id_length: u32;
     }
 
@@ -308,7 +308,7 @@ table! {
         row("yubico.url", formats::YUBICO_URLS, "")
             .label(msg::setting_yubicloud_urls).help(msg::setting_comma_separated_leave_empty) => yubico_urls: Option<&str>;
         // Unlike in LinOTP, this is on by default, because those servers receive PINs and OTPs.
-        row("remote.verify_ssl_certificate", SWITCH, "True")
+        row("remote.verify_ssl_certificate", SWITCH, "True").for_linotp()
             .label(msg::setting_verify_remote_server_certificates).help(msg::setting_these_servers_receive_pins)
             => verifies_remote_certificates: bool;
         /// The name that Tessera sends to external RADIUS servers.
@@ -317,15 +317,15 @@ table! {
     }
 
     "programs", msg::setting_policies_and_api, Label::EMPTY {
-        row("linotpGetotp.active", SWITCH, "False")
+        row("linotpGetotp.active", SWITCH, "False").for_linotp()
             .label(msg::setting_allow_retrieving_future_codes).help(msg::setting_for_printed_lists_administrators)
             => allows_otp_retrieval: bool;
         row("pagesize", POSITIVE, "50").clamped()
             .label(msg::setting_api_page_size).help(msg::setting_tokens_per_page_unless) => page_size: u32;
-        row("errors", formats::ERROR_CODES, "")
+        row("errors", formats::ERROR_CODES, "").for_linotp()
             .label(msg::setting_errors_returned_as_http).help(msg::setting_comma_separated_error_numbers)
             => http_error_codes: Option<&str>;
-        row("license.public_key", Text, "")
+        row("license.public_key", Text, "").for_linotp()
             .label(msg::setting_subscription_public_key).help(msg::setting_pem_format_used_verify).input(Input::Lines)
             => license_public_key: Option<&str>;
     }

@@ -7,7 +7,7 @@ use tessera_core::settings::masking::{Syntax, secrets};
 use tessera_core::settings::{Group, Input, Spec, check, find, form, stored_key, stored_value};
 
 use super::undo::{SavedChange, UndoRecord};
-use super::view::{Problems, Row, SettingsPage, Tab};
+use super::view::{LINOTP_GROUP, Problems, Row, SettingsPage, Tab};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::session_csrf;
 use crate::admin::forms::Editor;
@@ -179,9 +179,12 @@ async fn render_page(
 ) -> Result<Reply, Failure> {
     let language = ctx.language;
     let stored = call.run_as_action("system/getConfig", ListSettings).await?;
-    let groups: Vec<(&'static Group, Vec<Row>)> = form::groups()
+    let mut groups: Vec<(&'static Group, Vec<Row>)> = form::groups()
         .map(|group| (group, group.settings.iter().map(|spec| row(spec, &stored)).collect()))
         .collect();
+    if !ctx.has_linotp_callers {
+        gather_linotps_settings(&mut groups);
+    }
     let is_listed = |key: &str| groups.iter().flat_map(|(_, rows)| rows).any(|row| row.key == key);
     let others: Vec<_> = stored.iter().filter(|entry| !is_listed(&entry.key)).collect();
     let now = call.shared.node.configuration().time_zone.wall_time(ctx.now);
@@ -209,6 +212,15 @@ async fn render_page(
     let tone = if sentences.len() > 1 { Tone::Warn } else { Tone::Success };
     let notice = Notice { tone, text: &sentences.join(" "), undo: saved.render_undo(ctx, call) };
     Ok(ctx.page(title, &content, Some(notice)))
+}
+
+/// Moves the settings that only LinOTP's callers need into LinOTP's group.
+fn gather_linotps_settings(groups: &mut [(&'static Group, Vec<Row>)]) {
+    let moved = groups.iter_mut().flat_map(|(_, rows)| rows.extract_if(.., |row| row.spec.is_for_linotp));
+    let moved: Vec<Row> = moved.collect();
+    if let Some((_, rows)) = groups.iter_mut().find(|(group, _)| group.id == LINOTP_GROUP) {
+        rows.splice(..0, moved);
+    }
 }
 
 fn row(spec: &'static Spec, listed: &[StoredSetting]) -> Row {

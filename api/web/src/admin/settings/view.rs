@@ -14,6 +14,9 @@ use crate::admin::tokens::view::search;
 use crate::components::more;
 use crate::prelude::*;
 
+/// The group that is under "More" unless a caller has LinOTP's rules.
+pub(super) const LINOTP_GROUP: &str = "linotp";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tab {
     Settings,
@@ -205,7 +208,7 @@ impl SettingsPage<'_> {
     }
 
     fn is_main(&self, group: &Group) -> bool {
-        self.has_linotp_callers || group.id != "linotp"
+        self.has_linotp_callers || group.id != LINOTP_GROUP
     }
 
     fn section(&self, language: Language, group: &Group, rows: &[Row]) -> Html {
