@@ -127,6 +127,7 @@ async fn forms_put_what_no_application_needs_under_more() {
         ("/manage/applications/vpn?ask=edit", r#"value="motp""#),
         ("/manage/messages", "LinOTP app"),
         ("/manage/settings", "LinOTP compatibility"),
+        ("/manage/settings", "PassOnUserNoToken"),
     ];
     admin.post("/system/setApplication", "name=vpn&type=radius&address=192.0.2.1").await.value();
     for has_linotp_callers in [true, false] {

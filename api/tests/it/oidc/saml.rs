@@ -78,7 +78,11 @@ async fn a_response_answers_its_request_and_tells_only_what_was_chosen(site: &Si
     add(site, "").await;
     let mut browser = site.browser();
     let response = sign_in(site, &mut browser, &request(""), "alice").await;
-    assert_ne!(response.text("saml:NameID"), ["alice"], "the next holder of the login would inherit the account");
+    assert_ne!(
+        response.text("saml:NameID"),
+        ["alice"],
+        "the next holder of the login would inherit the account"
+    );
     assert_eq!(response.text("saml:Audience"), ["urn:vpn"]);
     assert_eq!(response.text("saml:AuthnContextClassRef"), [MULTI_FACTOR]);
     assert_eq!(response.attribute_names(), ["username", "name", "given_name", "family_name"]);

@@ -49,7 +49,7 @@ pub(crate) async fn sign_in(nodes: &mut Balancer<'_>, login: &str, otp: &str) ->
         .context("malformed response")?;
     let response = String::from_utf8(response)?;
     ensure!(
-        response.contains(&format!(">{login}</saml:NameID>"))
+        response.contains(&format!(">{login}</saml:AttributeValue>"))
             && response.contains(&format!("InResponseTo=\"_{otp}\"")),
         "the response is for another user or request"
     );

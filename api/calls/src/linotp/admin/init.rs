@@ -120,7 +120,11 @@ const TYPE_PARAMS: &[Param] = &[
 
 const UPSTREAM_PARAMS: &[Param] = &[
     optional("remote.server", Text, "`remote`: one or more URLs of the validation server"),
-    optional("remote.path", Text, "`remote`: path to append to the URL; defaults to `/validate/check_s` with `remote.serial`, and `/validate/check` with `remote.user`"),
+    optional(
+        "remote.path",
+        Text,
+        "`remote`: path to append to the URL; defaults to `/validate/check_s` with `remote.serial`, and `/validate/check` with `remote.user`",
+    ),
     optional("remote.serial", Text, "`remote`: serial number on the remote server"),
     optional(
         "remote.user",
