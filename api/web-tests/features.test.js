@@ -18,7 +18,7 @@ const FEATURES = {
   "token files": [["Import"], ["Choose the file", "PSKC", "XML"]],
   "time-based tokens": [["New token"], ["Authenticator app"]],
   "hardware tokens, phones and passkeys": [
-    ["New token"], ["Hardware token", "SMS", "Push notification", "Security key", "Recovery codes"],
+    ["New token"], ["Hardware token", "SMS", "Push notification", "Passkey or security key", "Recovery codes"],
   ],
   "all other types": [
     ["New token", "More"],

@@ -46,7 +46,7 @@ async function signedIn() {
 async function enrollPasskey({ page, admin, address = site }, login) {
   await page.goto(`${address}/manage/users/${REALM}/${login}`);
   await admin.press("New token");
-  await admin.press("Security key");
+  await admin.press("Passkey or security key");
   await admin.press("PIN and description");
   await admin.fill("PIN", PIN);
   await admin.press("Enroll$");

@@ -135,8 +135,9 @@ fn print_former_factor(linked_resolver: Option<&str>) {
              the settings resolver_organization.*"
         )),
         None => output::line(
-            "the user has had a second factor and still needs one; to lift that, remove any token of \
-             their earlier account (not a namesake's) and run `tessera token remove --owner` in the token's realm",
+            "the user has had a second factor and still needs one; `tessera token invite` gives them one here. To lift \
+             the requirement instead, remove the tokens of any earlier account of theirs (not a namesake's), and run \
+             `tessera token remove --owner` in the token's realm",
         ),
     }
 }

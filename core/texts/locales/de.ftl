@@ -1478,7 +1478,7 @@ enroll_these_details_will_not = Diese Angaben werden nur einmal angezeigt.
 enroll_yubikey_yubicloud = YubiKey (YubiCloud)
 enroll_motp = mOTP
 enroll_signing_app_ocra2 = Signatur-App (OCRA2)
-enroll_security_key = Sicherheitsschlüssel
+enroll_security_key = Passkey oder Sicherheitsschlüssel
 enroll_do_not_permission_enroll = Sie dürfen keine Token ausrollen oder zuweisen
 enroll_hash = Hash
 
@@ -4089,6 +4089,7 @@ user_password_logins_including_portal = Das Portal und andere Anmeldungen mit de
 user_linked_account_in_resolver = Ein verknüpftes Konto im Resolver { $resolver } hat ein Token, daher genügt kein Passwort. Richten Sie für dieses Konto ein Token ein.
 user_user_had_second_factor = Dieser Benutzer hatte einen zweiten Faktor, daher genügt kein Passwort. Richten Sie ein neues Token ein.
 user_user_no_token_yet = Dieser Benutzer hat noch kein Token.
+user_no_token_here_forwarded = Der Benutzer hat hier kein Token. Eine Richtlinie leitet solche Anmeldungen an einen anderen Server weiter, der den zweiten Faktor prüft.
 user_logging_in_without_token = Die Anmeldung ohne Token ist erlaubt durch: { $bypass_rules }.
 user_no_token_usable_one = Kein Token ist nutzbar; eines ist nach zu vielen falschen Codes gesperrt.
 user_only_token_locked_after = Das einzige Token ist nach zu vielen falschen Codes gesperrt.

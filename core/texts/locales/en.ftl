@@ -1486,7 +1486,7 @@ enroll_these_details_will_not = These details will not be shown again.
 enroll_yubikey_yubicloud = YubiKey (YubiCloud)
 enroll_motp = mOTP
 enroll_signing_app_ocra2 = Signing app (OCRA2)
-enroll_security_key = Security key
+enroll_security_key = Passkey or security key
 enroll_do_not_permission_enroll = you do not have permission to enroll or assign tokens
 enroll_hash = Hash
 
@@ -4125,6 +4125,7 @@ user_password_logins_including_portal = Password logins, including the portal, w
 user_linked_account_in_resolver = A linked account in resolver { $resolver } has a token, so a password is not enough. Enroll a token for this account.
 user_user_had_second_factor = This user has had a second factor, so a password is not enough. Enroll a new token.
 user_user_no_token_yet = This user has no token yet.
+user_no_token_here_forwarded = The user has no token here. A policy forwards such logins to another server, which checks the second factor.
 user_logging_in_without_token = Logging in without a token is allowed by: { $bypass_rules }.
 user_no_token_usable_one = No token is usable; one is locked after too many wrong codes.
 user_only_token_locked_after = The only token is locked after too many wrong codes.

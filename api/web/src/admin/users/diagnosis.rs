@@ -1,5 +1,6 @@
 //! The banner on a user's page that says whether the user can log in and, if not, why and how to fix it.
 
+use tessera_core::context::assumption::TokenlessRule;
 use tessera_core::decide::diagnosis::DiagnosisReason;
 use tessera_core::decide::tokens::show::TokenRow;
 use tessera_core::decide::tokens::state::TokenState;
@@ -168,6 +169,9 @@ impl UserPage<'_> {
     fn no_token_text(&self) -> String {
         let (language, rules) = (self.ctx.language, &self.diagnosis.rules);
         match &self.diagnosis.linked_resolver {
+            _ if *rules == [TokenlessRule::Forwarding.name()] => {
+                self.ctx.say(msg::user_no_token_here_forwarded).to_owned()
+            }
             _ if !rules.is_empty() => {
                 say!(language, user_logging_in_without_token, bypass_rules = rules.join(", "))
             }
