@@ -127,9 +127,7 @@ impl SelfServiceAction for BlockTokens {
 }
 
 fn block(cx: &mut Context<'_>, session: &Session, serials: &[Serial]) -> Result<(), Stop> {
-    for serial in serials {
-        lost_device::revoke(cx, serial)?;
-    }
+    lost_device::revoke_device(cx, serials)?;
     session.end_other_sessions(cx);
     cx.note("reported as lost");
     Ok(())

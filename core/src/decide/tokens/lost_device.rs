@@ -3,13 +3,15 @@
 use super::revocation::revoke_inactive;
 use super::undo_journal;
 use crate::context::view::TokenChange;
+use crate::decide::enrollment::pending::EnrollmentOrigin;
 use crate::decide::otp_key::OtpKeys;
+use crate::decide::person::factor::is_lost;
 use crate::decide::prelude::*;
 use crate::decide::rights::device_routes::{ForwardTokens, duplicates_of};
 use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::stored::push_devices;
-use crate::decide::stored::tokens::change_token;
+use crate::decide::stored::tokens::{change_token, remove_token};
+use crate::decide::stored::{push_devices, sessions};
 use crate::policy::catalogue::admin;
 use crate::record::InfoValue;
 use crate::record::token_info::{FORWARD_SERIAL, LOST};
@@ -49,14 +51,37 @@ pub(super) fn revoke_all(cx: &mut Context<'_>, lost: &Serial, also: &[Serial]) -
         if serial != lost && !is_same_person {
             return Err(Refusal::Conflict(text!(error_tokens_lost_and_serial, lost, serial)).into());
         }
+    }
+    revoke_device(cx, &serials)?;
+    Ok(serials)
+}
+
+/// Revokes the tokens on a lost device, and the owner's invitations, whose links are probably in its mailbox.
+pub(crate) fn revoke_device(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
+    let mut owners = BTreeSet::new();
+    for serial in serials {
+        // After an earlier report of the same loss, an invitation is for the replacement.
+        let token = cx.existing_token(serial)?;
+        owners.extend(token.owner.clone().filter(|_| !is_lost(&token)));
+    }
+    for serial in serials {
         revoke(cx, serial)?;
     }
-    Ok(serials)
+    for owner in owners {
+        for (serial, token) in cx.view.owned_tokens(&owner).collect::<Vec<_>>() {
+            if EnrollmentOrigin::Administrator.is_origin_of(&token) && !serials.contains(&serial) {
+                remove_token(cx, &serial);
+                sessions::end_other_links(cx, &owner, &serial);
+                cx.note(&format!("invitation withdrawn: {serial}"));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Disables a lost token, its target if it forwards, the owner's tokens with the same key, and all tokens that forward
 /// to any of them. This cannot be undone, except by enabling each token.
-pub(crate) fn revoke(cx: &mut Context<'_>, lost: &Serial) -> Result<(), Stop> {
+fn revoke(cx: &mut Context<'_>, lost: &Serial) -> Result<(), Stop> {
     let reported = cx.existing_token(lost)?;
     let target = token_info::text(&reported.info, FORWARD_SERIAL).map(Serial::from);
     let target = target.and_then(|serial| cx.view.token(&serial).map(|token| (serial, token)));

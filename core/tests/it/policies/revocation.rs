@@ -136,8 +136,21 @@ fn revoking_a_token_ends_the_sessions_of_its_owner_only() {
         change(&mut site);
         assert_eq!(sessions.map(|session| site.is_valid_session(&session)), [survives; 2], "{name}");
         assert!(site.is_valid_session(&other), "{name}");
-        assert!(site.is_valid_session(&link), "{name}: the helpdesk's link may be for the replacement");
+        // The help desk's link may be for the replacement, but a lost phone may hold it.
+        assert_eq!(site.is_valid_session(&link), name != "lost", "{name}");
     }
+}
+
+#[test]
+fn a_second_report_of_a_loss_keeps_the_link_for_the_replacement() {
+    let mut site = Site::new();
+    site.enable_portal();
+    let (_, withdrawn) = site.create_enrollment_link("hans");
+    site.report_lost("H1");
+    assert!(site.state.last_audit().info.contains(&format!("invitation withdrawn: {withdrawn}")));
+    let (link, _) = site.create_enrollment_link("hans");
+    site.report_lost("H1");
+    assert!(site.is_valid_session(&link));
 }
 
 #[test]
