@@ -174,9 +174,9 @@ pub(super) struct SkipOptions {
     /// Skip the next N OTPs of counter-based tokens, which may have been used since the data was saved
     ///
     /// Users have to step past them, which does not count as failures; in Yubico OTP mode, by plugging the key in N
-    /// times. A device that is still more than `DefaultCountWindow` OTPs ahead needs a resync. All recovery codes end
-    /// unless N is 0. A TOTP token skips the current code and, unless N is 0, also the next, so it may take a
-    /// minute until it works.
+    /// times. A device that is still more than `DefaultCountWindow` OTPs ahead needs a resync. Unless N is 0, all
+    /// recovery codes and temporary passwords end, and a TOTP token works again only after a minute, or after six
+    /// minutes if the data has no login with it from the last 30 days.
     ///
     /// Choose N to cover each user's logins since then, and 0 only if there were none. You cannot change N afterwards.
     #[arg(long, value_name = "N", default_value_t = DEFAULT_OTPS_TO_SKIP)]
@@ -191,10 +191,15 @@ impl SkipOptions {
 
     pub(super) fn describe(&self) -> String {
         let count = self.advance_counters;
-        let codes = if count > 0 { ", and recovery codes no longer work" } else { "" };
-        format!(
-            "Time-based tokens skip to their next OTP. Counter-based tokens skip {count} OTPs{codes} (--advance-counters)."
-        )
+        let (wait, codes) = if count > 0 {
+            (
+                "work again in a minute, or in six if the data has no recent login with them",
+                ", and recovery codes and temporary passwords no longer work",
+            )
+        } else {
+            ("skip to their next OTP", "")
+        };
+        format!("Time-based tokens {wait}. Counter-based tokens skip {count} OTPs{codes} (--advance-counters).")
     }
 }
 

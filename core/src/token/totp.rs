@@ -71,10 +71,8 @@ impl TokenRules for Totp {
     /// it, as after the device's clock was corrected.
     fn verify_login(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let (clock, usage) = (Clock::from_attempt(attempt)?, attempt.usage);
-        let idle_seconds = clock.current.saturating_sub(usage.next_counter).saturating_mul(clock.step);
-        let knows_drift = usage.next_counter > 0 && idle_seconds < DRIFT_LIFETIME_SECONDS;
         let verification = self.verify(attempt)?;
-        if !knows_drift {
+        if !knows_drift(usage, clock.current, clock.step) {
             return Ok(verification);
         }
         let Verification::Accepted(proof) = verification else { return Ok(verification) };
@@ -150,8 +148,9 @@ impl TokenRules for Totp {
     ) -> Result<(), TokenError> {
         let step = stored_step(token)?.unwrap_or_else(|| default_step(window.settings));
         let current = step_at(window.now.seconds(), usage.time_shift, step).ok_or(INVALID_STEP)?;
-        // A login accepts the next step too, so a device whose clock is slightly fast may have used it.
-        let last_used = current.saturating_add((window.counters > 0).into());
+        // A device whose clock is fast may have used any of the later steps that a login accepts.
+        let ahead = if knows_drift(usage, current, step) { 1 } else { token.count_window.into() };
+        let last_used = current.saturating_add(if window.counters > 0 { ahead } else { 0 });
         usage.next_counter = usage.next_counter.max(last_used.saturating_add(1));
         usage.auto_resync = None;
         Ok(())
@@ -184,6 +183,11 @@ impl TokenRules for Totp {
         }
         oath_uri(new, MovingFactor::Period(step)).map(Some)
     }
+}
+
+/// Returns true if the token was used recently enough for its stored drift to be trusted.
+fn knows_drift(usage: &UsageV1, current: u64, step: u64) -> bool {
+    usage.next_counter > 0 && current.saturating_sub(usage.next_counter).saturating_mul(step) < DRIFT_LIFETIME_SECONDS
 }
 
 /// The current time as seen by the token.

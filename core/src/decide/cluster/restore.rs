@@ -144,7 +144,7 @@ mod tests {
     #[test]
     fn archived_keys_skip_otps_according_to_their_type() {
         let now = 1_800_000_000;
-        for (token_type, expected) in [("hmac", 5 + 3), ("yubikey", 5 + 3 * 256), ("totp", now / 30 + 2)] {
+        for (token_type, expected) in [("hmac", 5 + 3), ("yubikey", 5 + 3 * 256), ("totp", now / 30 + 11)] {
             let mut state = state();
             state.now = UnixMillis::from_seconds(now);
             let enroll = |state: &mut TestState, seed: &str| {
@@ -186,6 +186,35 @@ mod tests {
         state.run(&restore(1)).unwrap();
         state.now = UnixMillis::from_seconds(1_111_111_111);
         assert!(!check(&mut state, "T1", "050471"));
+    }
+
+    #[test]
+    fn restore_skips_the_whole_window_only_while_the_drift_is_unknown() {
+        let step = 1_111_111_109 / 30;
+        for (next_counter, skipped) in [(0, 10), (step - 1, 1)] {
+            let mut state = state();
+            state.now = UnixMillis::from_seconds(1_111_111_109);
+            state.change_usage("T1", |usage| usage.next_counter = next_counter);
+            state.run(&restore(1)).unwrap();
+            assert_eq!(state.usage("T1").next_counter, step + skipped + 1);
+        }
+    }
+
+    #[test]
+    fn restore_ends_temporary_passwords_unless_nobody_has_logged_in() {
+        use crate::decide::directory::user::UserParams;
+        use crate::decide::tokens::losttoken::LostToken;
+        for (otps_to_skip, works) in [(0, true), (1, false)] {
+            let mut state = state();
+            let mut init =
+                Init { serial: Some("A".to_owned()), user: UserParams::login("hans"), ..Init::default() };
+            init.seed.provided = Some("a1".repeat(20).as_str().into());
+            state.run(&init).unwrap();
+            let lost = LostToken { serial: Some("A".to_owned()), ..LostToken::default() };
+            let password = state.run(&lost).unwrap().password;
+            state.run(&restore(otps_to_skip)).unwrap();
+            assert_eq!(check(&mut state, "lostA", password.expose()), works);
+        }
     }
 
     /// Uses OTPs from two ten-second slots.

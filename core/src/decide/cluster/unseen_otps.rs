@@ -2,7 +2,10 @@
 
 use crate::decide::login::passkey;
 use crate::decide::prelude::*;
+use crate::decide::stored::tokens::change_token;
+use crate::record::token_info::REPLACED_METHODS;
 use crate::record::{OtpSkipV1, UndoEntryV1, UsedOtpsV1};
+use crate::time::validity_date::format_validity;
 use crate::token::{RestoreWindow, skipped_otps};
 
 /// Counts the tokens whose OTPs were skipped.
@@ -16,7 +19,7 @@ pub struct SkipSummary {
 }
 
 /// Skips `counters` OTPs and all past time steps of each token. That includes removed tokens and archived keys, which
-/// may have been restored or enrolled again. Recovery codes end unless `counters` is 0.
+/// may have been restored or enrolled again. Recovery codes and temporary passwords end unless `counters` is 0.
 pub(super) fn skip(cx: &mut Context<'_>, counters: u64) -> SkipSummary {
     let applies = |token: &TokenV1| counters > 0 || token.token_type != TokenType::Tan;
     cx.intent = Intent::Restore;
@@ -26,6 +29,11 @@ pub(super) fn skip(cx: &mut Context<'_>, counters: u64) -> SkipSummary {
     let mut summary = SkipSummary::default();
     for (key, record) in state.records(Key::first()) {
         match (&key, &record) {
+            (Key::Token(serial), Record::Token(token)) if counters > 0 && is_temporary_password(token) => {
+                // Its last logins may have been used. The date names the last valid minute.
+                let end = format_validity(UnixMillis::from_seconds(window.now.seconds().saturating_sub(60)));
+                change_token(cx, serial, |token| token_info::set_text(&mut token.info, "validity_period_end", &end));
+            }
             (Key::Token(serial), Record::Token(token)) if applies(token) => {
                 let mut usage = UsageV1::clone(&state.usage(serial));
                 if skipped_otps::skip(token, &mut usage, window).is_ok() {
@@ -54,4 +62,8 @@ pub(super) fn skip(cx: &mut Context<'_>, counters: u64) -> SkipSummary {
     passkey::revoke_challenges(cx);
     cx.note(&format!("{} counters advanced by {counters}", summary.advanced));
     summary
+}
+
+fn is_temporary_password(token: &TokenV1) -> bool {
+    token.token_type == TokenType::Pw && token.info.contains_key(REPLACED_METHODS)
 }
