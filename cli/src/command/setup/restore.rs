@@ -66,6 +66,11 @@ impl Restore {
         let machine = first_node::resolve_machine(&self.machine)?;
         let key = self.cluster_key(&secret, machine.key_wrap.as_ref())?;
         let old_config = self.old_config.as_deref().map(|path| NodeConfig::load(path, [])).transpose()?;
+        // Setup points a node without a certificate of its own at the node certificate in its data directory.
+        let drops_certificate = machine.https.is_none()
+            && old_config.as_ref().is_some_and(|old| {
+                old.http.tls.as_ref().is_some_and(|tls| !tls.certificate.starts_with(&old.node.data_dir))
+            });
         let shared_http = &old_config.map(|old| old.http.shared_lines()).unwrap_or_default();
         let id = uuid::Uuid::new_v4().to_string();
         let ca = match self.ca_cert.as_deref().zip(self.ca_key.as_deref()) {
@@ -101,6 +106,12 @@ impl Restore {
             login,
         };
         self.explain(&report, &id);
+        if drops_certificate {
+            output::note(
+                "The old node had an HTTPS certificate of its own, and this node has none. Clients that trust only \
+                 that certificate fail until you install it and name it in `[http]` in node.toml.",
+            );
+        }
         connection::block_on(async {
             InterruptSignals::install()?.run(node.finish(&self.machine, connection)).await
         })
