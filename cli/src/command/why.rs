@@ -199,7 +199,7 @@ fn summary(diagnosis: &Diagnosis) -> String {
             "the token is not valid yet; change its validity period with `tessera token limit`"
         }
         Reason::Unconfirmed => {
-            "the new token has not been verified; check its first OTP with `tessera token verify`"
+            "the new token is not set up yet; the user opens the invitation, or you run `tessera token verify`"
         }
         Reason::Unpaired => "the new token was never paired with a phone or security key; enroll it again",
         Reason::Disabled if diagnosis.tokens.iter().any(|token| token.state == TokenState::Lost.name()) => {
