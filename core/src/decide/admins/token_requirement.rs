@@ -11,6 +11,8 @@ use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::record::PolicyV1;
 use crate::state::stored_tokens;
 
+const POLICY_PREFIX: &str = "password_only_";
+
 /// Writes the policy that exempts a local account.
 pub(crate) fn exempt(cx: &mut Context<'_>, login: &str) {
     let name: String = login.chars().filter(char::is_ascii_alphanumeric).take(40).collect();
@@ -24,16 +26,21 @@ pub(crate) fn exempt(cx: &mut Context<'_>, login: &str) {
         client: "*".into(),
         time: "".into(),
     };
-    cx.view.put(key::Policy(policies.unused_name(&format!("password_only_{name}"))), policy);
+    cx.view.put(key::Policy(policies.unused_name(&format!("{POLICY_PREFIX}{name}"))), policy);
     mark_modified(cx);
 }
 
 /// Ends both exceptions for a local account. A policy that also does something else stays.
 pub(super) fn end_exceptions(cx: &mut Context<'_>, login: &str) {
     cx.view.delete_existing(Key::AdminRecovery(login.into()));
+    delete_exemptions(cx, login, "");
+}
+
+fn delete_exemptions(cx: &mut Context<'_>, login: &str, prefix: &str) {
     let names = [login.to_owned(), format!("{login}@{ADMIN_REALM}"), condition(login)];
     for policy in cx.view.configuration().policies.iter() {
-        if policy.explicit_value(&MFA_LOGIN) == Some(false)
+        if policy.name.as_str().starts_with(prefix)
+            && policy.explicit_value(&MFA_LOGIN) == Some(false)
             && policy.parsed_actions().is_ok_and(|actions| actions.iter().count() == 1)
             && names.iter().any(|name| name == policy.fields.user.trim())
         {
@@ -46,7 +53,16 @@ pub(super) fn end_exceptions(cx: &mut Context<'_>, login: &str) {
 
 /// An account's first token ends its exceptions. The other sessions that its password alone has opened end with them.
 pub(crate) fn follow_writes(cx: &mut Context<'_>) {
-    let tokens = cx.view.token_changes().into_iter().filter_map(|change| change.after);
+    let changes = cx.view.token_changes();
+    // A node of the previous release issues a first token without deleting the policy, which must not apply again.
+    for token in
+        changes.iter().filter_map(|change| change.before.as_ref()).filter(|token| is_admin_token(token))
+    {
+        if let Some(account) = token.owner.as_ref().filter(|owner| is_local_admin_resolver(&owner.resolver)) {
+            delete_exemptions(cx, account.user_id.as_str(), POLICY_PREFIX);
+        }
+    }
+    let tokens = changes.into_iter().filter_map(|change| change.after);
     let owners = tokens.filter(|token| is_admin_token(token)).filter_map(|token| token.owner.clone());
     let mut accounts: BTreeSet<Owner> =
         owners.filter(|owner| is_local_admin_resolver(&owner.resolver)).collect();

@@ -4,6 +4,7 @@ use tessera_core::decide::admins::stored_session::is_live;
 use tessera_core::decide::cluster::restore::Restore;
 use tessera_core::decide::rollout::invite_admin::InviteAdmin;
 use tessera_core::decide::system::doctor::CheckConfiguration;
+use tessera_core::decide::tokens::lifecycle::Remove;
 use tessera_core::decision::facts::AdminSession;
 use tessera_core::record::Key;
 
@@ -89,6 +90,18 @@ fn only_a_policy_that_names_a_local_account_and_the_realm_exempts_it() {
         let findings = state.run(&CheckConfiguration).unwrap();
         assert_eq!(findings.iter().any(|finding| finding.code == "admin_password_only"), is_exempt);
     }
+}
+
+#[test]
+fn an_exemption_that_an_old_node_left_behind_does_not_return_with_the_token_s_removal() {
+    let mut state = prepared();
+    state
+        .run(&SetPolicy { name: Some("password_only_eve".into()), ..exemption("eve", "linotp_admins") })
+        .unwrap();
+    enroll(&mut state, "B", "admin@linotp_admins").unwrap();
+    state.change_token("B", |token| token.owner.as_mut().unwrap().user_id = "eve".into());
+    state.run(&Remove { serials: vec!["B".to_owned()], ..Remove::default() }).unwrap();
+    assert_eq!(second_step(&mut state, "eve", ""), SecondFactorResult::NoToken);
 }
 
 #[test]
