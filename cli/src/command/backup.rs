@@ -199,7 +199,9 @@ impl SkipOptions {
         } else {
             ("skip to their next OTP", "")
         };
-        format!("Time-based tokens {wait}. Counter-based tokens skip {count} OTPs{codes} (--advance-counters).")
+        format!(
+            "Time-based tokens {wait}. Counter-based tokens skip {count} OTPs{codes} (--advance-counters)."
+        )
     }
 }
 

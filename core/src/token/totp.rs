@@ -187,7 +187,8 @@ impl TokenRules for Totp {
 
 /// Returns true if the token was used recently enough for its stored drift to be trusted.
 fn knows_drift(usage: &UsageV1, current: u64, step: u64) -> bool {
-    usage.next_counter > 0 && current.saturating_sub(usage.next_counter).saturating_mul(step) < DRIFT_LIFETIME_SECONDS
+    usage.next_counter > 0
+        && current.saturating_sub(usage.next_counter).saturating_mul(step) < DRIFT_LIFETIME_SECONDS
 }
 
 /// The current time as seen by the token.

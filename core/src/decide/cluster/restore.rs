@@ -207,7 +207,7 @@ mod tests {
         for (otps_to_skip, works) in [(0, true), (1, false)] {
             let mut state = state();
             let mut init =
-                Init { serial: Some("A".to_owned()), user: UserParams::login("hans"), ..Init::default() };
+                Init { serial: Some("A".to_owned()), user: UserParams::login("alice"), ..Init::default() };
             init.seed.provided = Some("a1".repeat(20).as_str().into());
             state.run(&init).unwrap();
             let lost = LostToken { serial: Some("A".to_owned()), ..LostToken::default() };

@@ -137,7 +137,7 @@ fn revoking_a_token_ends_the_sessions_of_its_owner_only() {
         assert_eq!(sessions.map(|session| site.is_valid_session(&session)), [survives; 2], "{name}");
         assert!(site.is_valid_session(&other), "{name}");
         // The help desk's link may be for the replacement, but a lost phone may hold it.
-        assert_eq!(site.is_valid_session(&link), name != "lost", "{name}");
+        assert_eq!(site.is_valid_session(&link), !name.starts_with("lost"), "{name}");
     }
 }
 
