@@ -33,7 +33,7 @@ pub(super) fn skip(cx: &mut Context<'_>, counters: u64) -> SkipSummary {
                 // Its last logins may have been used. The date names the last valid minute.
                 let end = format_validity(UnixMillis::from_seconds(window.now.seconds().saturating_sub(60)));
                 change_token(cx, serial, |token| {
-                    token_info::set_text(&mut token.info, "validity_period_end", &end)
+                    token_info::set_text(&mut token.info, "validity_period_end", &end);
                 });
             }
             (Key::Token(serial), Record::Token(token)) if applies(token) => {

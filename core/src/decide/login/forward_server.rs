@@ -70,15 +70,8 @@ pub(super) fn query_servers(
         cx.note("not forwarded, because the user's last token was removed");
         return reject(cx, FailureReason::UserHasNoToken, "");
     }
-    if let Some(transaction) = transactions::find_foreign(cx, user, check) {
+    if let Some(transaction) = unknown_transaction(cx, user, check) {
         return reject(cx, FailureReason::UnknownTransaction, transaction);
-    }
-    if check.relies_on_transaction() && !transactions::is_own(cx, user, check) {
-        return reject(
-            cx,
-            FailureReason::UnknownTransaction,
-            check.transaction_id.as_deref().unwrap_or_default(),
-        );
     }
     let local = local_copy::find(cx, user, pass.expose());
     // With `auth_cache`, repeated credentials are wanted, and the server decides on them.
@@ -131,6 +124,14 @@ pub(super) fn query_servers(
         local_copy::consume(cx, user, pass.expose());
     }
     Ok(Some(verdict))
+}
+
+/// Returns a transaction that the request names, but that the other server did not start for this user.
+fn unknown_transaction<'a>(cx: &mut Context<'_>, user: &KnownUser, check: &'a Check) -> Option<&'a str> {
+    transactions::find_foreign(cx, user, check).map(String::as_str).or_else(|| {
+        (check.relies_on_transaction() && !transactions::is_own(cx, user, check))
+            .then(|| check.transaction_id.as_deref().unwrap_or_default())
+    })
 }
 
 fn ask(
