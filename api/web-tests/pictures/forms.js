@@ -30,6 +30,13 @@ export const FORMS = {
   "app-ssh": application("ssh", "pam", { "groups[]": "admins", first_factor: "application" }),
   "app-api": application("sso", "api", { address: "192.0.2.50" }),
   "app-oidc": application("wiki", "oidc", { redirect_uris: "https://wiki.example.com/callback", "groups[]": "staff" }),
+  "app-saml": {
+    ...application("wiki", "saml", {
+      entity_id: "https://wiki.example.com/mellon/metadata", acs_urls: "https://wiki.example.com/mellon/postResponse",
+    }),
+    to: ".field:has([name=acs_urls])",
+  },
+  "app-windows": application("windows", "api", { address: "10.20.0.0/16" }),
   "resolver-ad": resolver("ad", {
     LDAPURI: "ldaps://dc1.ad.example.com", LDAPBASE: "dc=ad,dc=example,dc=com", BINDDN: "tessera@ad.example.com", BINDPW: SECRET,
   }),
